@@ -172,7 +172,7 @@ func (r *Result) checkConstraints(t env.Task, db *comparisons) error {
 			if err != nil {
 				return err
 			}
-			rows, err := db.ask(t, query)
+			rows, err := db.ask(t, c.table, query)
 			if err != nil {
 				return fmt.Errorf("%s: %w", query, err)
 			}

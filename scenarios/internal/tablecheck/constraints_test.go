@@ -79,3 +79,27 @@ func TestBrokenConstraintsAreFound(t *testing.T) {
 		}
 	}
 }
+
+// The catalog names a type without its schema, and two schemas may each have one of that name.
+func TestTypesOfOtherSchemasAreFound(t *testing.T) {
+	w, result := sqltest.New(t, 1), &Result{}
+	w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
+		node := w.Cluster.Nodes()[0]
+		c, err := client.Open(task, node.Server().RPC(), node.Name(), conn.Options{})
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		for _, schema := range []string{"one", `"t.wo"`} {
+			_, err = c.Exec(task, "CREATE SCHEMA "+schema+"; SET search_path = "+schema+`; CREATE TYPE mood AS ENUM ('sad', 'glad');
+				CREATE TABLE diary (m mood CHECK (m <> 'sad'::mood), INDEX (m) WHERE m = 'glad'::mood); RESET search_path`)
+			if err != nil {
+				return err
+			}
+		}
+		return result.checkDatabase(task, &comparisons{Conn: c, Options: Options{Scope: AllSchemas}, answers: map[question][][]string{}, answered: func() {}})
+	})
+	if result.indexes != 2 || result.constraints < 2 {
+		t.Errorf("checked %d indexes and %d constraints, want 2 and at least 2", result.indexes, result.constraints)
+	}
+}

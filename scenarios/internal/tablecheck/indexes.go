@@ -2,8 +2,10 @@ package tablecheck
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -42,6 +44,7 @@ type comparisons struct {
 	unrepeatable bool // see Result.Queries
 	asked        []string
 	database     string // the current one
+	searched     string // the first schema of the search path
 	answers      map[question][][]string
 	answered     func() // called for each new answer
 }
@@ -58,12 +61,16 @@ func (c *comparisons) repeatableQueries() []string {
 
 type question struct{ database, sql string }
 
-func (c *comparisons) ask(t env.Task, sql string) ([][]string, error) {
+// schemaPrefix matches the schema in the name of a table, and the dot.
+var schemaPrefix = regexp.MustCompile(`^("([^"]|"")*"|[^.]*)\.`)
+
+// ask returns the rows of a query about a table.
+func (c *comparisons) ask(t env.Task, table, sql string) ([][]string, error) {
 	key := question{c.database, sql}
 	if rows, ok := c.answers[key]; ok {
 		return rows, nil
 	}
-	if err := c.switchDialect(t, "postgresql"); err != nil {
+	if err := errors.Join(c.switchDialect(t, "postgresql"), c.searchSchemaOf(t, table)); err != nil {
 		return nil, err
 	}
 	var r client.Result
@@ -78,6 +85,18 @@ func (c *comparisons) ask(t env.Task, sql string) ([][]string, error) {
 	c.answered()
 	// The lists need the hidden columns and indexes, which only this dialect's catalog shows.
 	return c.answers[key], c.switchDialect(t, "cockroachdb")
+}
+
+// searchSchemaOf puts a table's schema first on the search path of the transaction. The catalog names
+// types as they were written, which is usually without the schema that they share with the table.
+func (c *comparisons) searchSchemaOf(t env.Task, table string) error {
+	schema := strings.TrimSuffix(schemaPrefix.FindString(table), ".")
+	if schema == c.searched {
+		return nil
+	}
+	c.searched = schema
+	_, err := c.Exec(t, "SET LOCAL search_path = "+schema+", public")
+	return err
 }
 
 // switchDialect sets the session's dialect if the clients use that of PostgreSQL.
@@ -221,6 +240,7 @@ func (c *Result) checkDatabase(t env.Task, db *comparisons) error {
 	if _, err := db.Exec(t, "BEGIN READ ONLY"); err != nil {
 		return err
 	}
+	db.searched = "public"
 	rows, err := db.Exec(t, db.Scope.withTables(listIndexes))
 	if err != nil {
 		return err
@@ -262,7 +282,7 @@ func (c *Result) compare(t env.Task, db *comparisons, columns [][]types.Datum) e
 	c.indexes++
 	for _, way := range [][3]string{{"primary", index, "has no entry for the row"}, {index, "primary", "has an entry without a row:"}} {
 		first, second := way[0], way[1]
-		rows, err := db.ask(t, of(first)+" EXCEPT ALL "+of(second)+" LIMIT 3")
+		rows, err := db.ask(t, table, of(first)+" EXCEPT ALL "+of(second)+" LIMIT 3")
 		if err != nil {
 			return err
 		}
