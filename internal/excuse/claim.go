@@ -44,9 +44,9 @@ type Claim struct {
 	// NoWait and LockTimeout are the statement's limits on waits for locks.
 	NoWait      bool
 	LockTimeout time.Duration
-	// Signaled and BesideSchemaChange are set if another session of the database has sent such a
-	// statement, and had not finished it or its transaction before From.
-	Signaled, BesideSchemaChange bool
+	// Signaled, BesideSchemaChange and BesideUpdate are set if another session of the database has sent
+	// such a statement, and had not finished it or its transaction before From.
+	Signaled, BesideSchemaChange, BesideUpdate bool
 	// A claim with CodeLocked has either the transaction whose request was refused, or the row that
 	// is missing from a result, in the form of Lock.Row.
 	Txn *Txn

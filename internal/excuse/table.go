@@ -29,6 +29,7 @@ const (
 	Conflict Excuse = firstForClaims + iota
 	Restart
 	SchemaConflict
+	MovedRow
 	Deadlock
 	LockedRow
 	LockTimeout
@@ -137,6 +138,14 @@ var table = [numExcuses]entry{
 		reason:   "at any level, a transaction cannot continue once a definition that it needs has changed",
 		needs:    "an error that names a definition, and another session's schema change in the same database during the transaction",
 		explains: func(_ *evidence, c Claim) bool { return c.BesideSchemaChange && changedSchema.MatchString(c.Message) },
+	},
+	MovedRow: {
+		name: "moved row", codes: []string{"40001"},
+		reason: "as in PostgreSQL, a statement at READ COMMITTED cannot follow a row to another partition",
+		needs:  "an error that says so, and another session's update in the same database during the transaction",
+		explains: func(_ *evidence, c Claim) bool {
+			return c.BesideUpdate && strings.Contains(c.Message, "moved to another partition")
+		},
 	},
 	Deadlock: {
 		name: "deadlock", codes: []string{"40P01"},

@@ -117,6 +117,7 @@ func TestClaimsNeedEvidence(t *testing.T) {
 	readCommitted := func(x *trial) { x.claim.ReadCommitted = true }
 	noWait := func(x *trial) { x.claim.NoWait = true }
 	besideChange := func(x *trial) { x.claim.BesideSchemaChange = true }
+	besideUpdate := func(x *trial) { x.claim.BesideUpdate = true }
 	cancel := func(x *trial) { x.ledger.NoteCancel() }
 	message := func(text string) setup { return func(x *trial) { x.claim.Message = text } }
 	lockTimeout := func(d time.Duration) setup { return func(x *trial) { x.claim.LockTimeout = d } }
@@ -141,6 +142,8 @@ func TestClaimsNeedEvidence(t *testing.T) {
 			list{func(x *trial) { x.run.Expiration = 100 }}, list{nothing, func(x *trial) { x.run.Expiration = 200 }}},
 		{SchemaConflict, "40001", all(readCommitted, message(`the definition of "t" was changed concurrently`)),
 			list{besideChange}, list{nothing, all(besideChange, message("write too old"))}},
+		{MovedRow, "40001", all(readCommitted, message("tuple to be locked was already moved to another partition")),
+			list{besideUpdate}, list{nothing, all(besideUpdate, message("write too old"))}},
 		{Signal, "57P01", nothing, list{func(x *trial) { x.claim.Signaled = true }}, list{nothing, otherClient}},
 		{Deadlock, "40P01", all(otherClient, victim),
 			list{waiter("b", "a", 1010, 1200), all(waiter("b", "c", 1010, 1200), waiter("c", "a", 1020, 1200)),

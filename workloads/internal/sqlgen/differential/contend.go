@@ -10,8 +10,8 @@ import (
 
 // unit is a transaction or statement of an episode's second phase.
 type unit struct {
-	// signals and changesSchema are set once it has sent such a statement.
-	signals, changesSchema bool
+	// signals, changesSchema and updates are set once it has sent such a statement.
+	signals, changesSchema, updates bool
 	// end is 0 while it runs, and stays 0 after an interruption with an unknown outcome.
 	end int64
 }
@@ -24,6 +24,7 @@ func (e *Episode) claim(u *unit, began int64) excuse.Claim {
 		if other != u && (other.end == 0 || other.end >= began) {
 			c.Signaled = c.Signaled || other.signals
 			c.BesideSchemaChange = c.BesideSchemaChange || other.changesSchema
+			c.BesideUpdate = c.BesideUpdate || other.updates
 		}
 	}
 	return c
@@ -49,6 +50,7 @@ func (c *client) contend() {
 		e.sent = append(e.sent, statement)
 		u.signals = u.signals || statement.Signals()
 		u.changesSchema = u.changesSchema || statement.MayChangeSchema()
+		u.updates = u.updates || statement.Mentions("update")
 		step := c.sendClaiming(s, statement, func() excuse.Claim {
 			claim := e.claim(u, began)
 			claim.ReadCommitted = c.honorsLevels && statements[0].Mentions("committed")
