@@ -20,7 +20,7 @@ import (
 // Use only the first half to improve recheck, so that the second can measure it.
 const (
 	recheckFirstHalf  = "A07,A18,X03,C06,E08,F12,G16,H08,H14,J20,M16,M57R,M92,Q22,U07"
-	recheckSecondHalf = "A02,A04,B09,C01,C10,D05,D13,G17,H19,M55,M69,Q21,Q41,Q44,X01"
+	recheckSecondHalf = "A05,A08,A13,C05,C09,E11,L01,M11,M44,M49,M70B,M93,M95,N14,Q31"
 )
 
 // An answer "gone" counts if it takes at most goneLimit of processor time. recheckBudget is less, because
