@@ -36,6 +36,7 @@ type Engine struct {
 	task    env.Task
 	rng     *rand.Rand
 	env     env.Env // the incarnation that has opened engine
+	fs      *failingFS
 	engine  *storage.Engine
 	options storage.Options
 	views   []view
@@ -62,6 +63,7 @@ func (x *Engine) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err er
 	}
 	if x.env != e {
 		x.env, x.views = e, nil
+		x.fs = &failingFS{FS: e.FS()}
 		x.open()
 	}
 	x.Swarm.BeginRound()
@@ -71,7 +73,7 @@ func (x *Engine) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err er
 	x.firstKey = x.rng.IntN(engineKeys - x.keyCount + 1)
 	mix := drawMix(x.Swarm.Source("calls", rng.IntN), []action{
 		{40, x.commit}, {3, x.ingest}, {8, x.sync}, {12, x.pause}, {4, x.flush}, {2, x.compact}, {1, x.reclaim},
-		{4, x.openSnapshot}, {2, x.openIterator}, {4, x.closeView}, {16, x.read},
+		{4, x.openSnapshot}, {2, x.openIterator}, {4, x.closeView}, {16, x.read}, {2, x.scanFailingDisk},
 	})
 	for ; calls < callsPerRound && x.err == nil; calls++ {
 		mix[rng.IntN(len(mix))]()
@@ -90,7 +92,7 @@ func (x *Engine) directory() string { return fmt.Sprint("engine-test-", x.stores
 func (x *Engine) open() {
 	x.log("open")
 	var err error
-	if x.engine, err = storage.Open(x.task, x.env, x.directory(), x.options); !x.succeeded(err) {
+	if x.engine, err = storage.Open(x.task, failingEnv{x.env, x.fs}, x.directory(), x.options); !x.succeeded(err) {
 		return
 	}
 	got := x.scanAll(x.engine)

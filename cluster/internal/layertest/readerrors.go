@@ -57,3 +57,32 @@ func (m *machine) readFromFailingDisk(fs *failingFS) {
 		fs.countdown = 0
 	}
 }
+
+// scanFailingDisk counts the keys while the disk fails once. The iterator must report that error or
+// have all of them. The compaction puts the data into several tables whose blocks are not cached.
+func (x *Engine) scanFailingDisk() {
+	if x.compact(); x.err != nil {
+		return
+	}
+	x.fs.countdown = 1 + x.rng.IntN(1<<x.rng.IntN(4))
+	x.log("disk read %d fails", x.fs.countdown)
+	it := x.engine.NewIter(nil, nil)
+	defer it.Close()
+	start, step := it.First, it.Next
+	if x.rng.IntN(2) == 0 {
+		start, step = it.Last, it.Prev
+	}
+	missing := 0
+	for _, value := range x.current() {
+		if value != nil {
+			missing++
+		}
+	}
+	for ok := start(); ok; ok = step() {
+		missing--
+	}
+	x.fs.countdown = 0
+	if err := it.Err(); !errors.Is(err, errInjected) && x.succeeded(err) && missing != 0 {
+		x.fail("a scan during a read error has missed %d keys, and reported no error", missing)
+	}
+}
