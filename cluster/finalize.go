@@ -96,7 +96,7 @@ func (f *finalization) try(t env.Task, n *Node) {
 }
 
 // checkIrreversible checks that a finalized cluster refuses to return to the oldest version, and to
-// take one that no build has. A release of CockroachDB must be accepted, and leave that so.
+// take one that no build has. Before that, it must accept the version of a release of CockroachDB.
 func (f *finalization) checkIrreversible(t env.Task, n *Node) {
 	if err := setVersion(t, n, "20.1"); err != nil && sqlstate.CodeOf(err) == sqlstate.InvalidParameterValue {
 		f.problem("%s has refused the version of a release of CockroachDB: %v", n.Name(), err)

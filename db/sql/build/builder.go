@@ -127,7 +127,7 @@ type Builder struct {
 	uses        []RelationUse                    // not nil in RelationUses
 	targetReads catalog.Privileges               // see writePath.reads
 	findsRows   bool                             // FROM and WHERE of an UPDATE or DELETE are being built
-	setsDefault bool                             // the statement is the action SET DEFAULT of a foreign key
+	defaulted   string                           // the columns of the foreign key whose SET DEFAULT is being built
 	aggregates  map[*tree.Func]*scalar.Aggregate // the resolved calls of user-defined aggregates
 }
 

@@ -27,13 +27,15 @@ func (c *cascade) build(b *Builder) (*Root, error) {
 	if c.deleted && c.action == catalog.Cascade {
 		op = plan.DeleteOp
 	}
-	b.setsDefault = c.action == catalog.SetDefault
+	if c.action == catalog.SetDefault {
+		b.defaulted = names(c.child, c.fk.Columns)
+	}
 	m := b.newMutator(c.child, c.child.Name, op, b.enabledTriggers(c.child, op))
 	if c.child.PartitionKey != nil {
 		m = b.newDelegator(c.child, c.child.Name, op)
 	}
 	if m.spec.Triggers != nil {
-		m.spec.Triggers.Cause = c.cause()
+		m.spec.Triggers.Cause = c.cause(b)
 	}
 	b.use(&c.child.Header)
 	table := m.read(false)
@@ -74,24 +76,24 @@ func (c *cascade) build(b *Builder) (*Root, error) {
 	return &Root{Rel: q.rel, Checks: b.checks, Cascades: b.cascades, Versions: b.versions, Mutation: true}, nil
 }
 
-// keyChanged returns the condition under which an update of the parent has an action. As in PostgreSQL,
-// CASCADE also passes on another form of an equal value, such as 1.00 for 1.0, or 0 for -0.
+// keyChanged returns the condition under which an update of the parent has an action.
 func (c *cascade) keyChanged(b *Builder, old, now []scalar.Col) scalar.Expr {
 	changes := []scalar.Expr{differs(b, old, now)}
-	text := func(col scalar.Col) scalar.Expr {
-		return &scalar.Cast{X: b.m.Var(col), Typ: types.StringType, Kind: types.Explicit}
-	}
-	for i := range old {
-		t := b.typeOf(old[i])
-		hasForms := t.Family == types.FloatFamily || t.Family == types.DecimalFamily || t.Family == types.IntervalFamily || t.Family == types.CITextFamily
-		if hasForms && c.action == catalog.Cascade && b.cfg.Settings.Postgres {
-			changes = append(changes, &scalar.Compare{Op: scalar.IsDistinctFrom, Left: text(old[i]), Right: text(now[i])})
+	for i, id := range c.fk.RefColumns {
+		if c.passesForm(b, id) {
+			changes = append(changes, scalar.TextsDiffer(b.m.Var(old[i]), b.m.Var(now[i])))
 		}
 	}
 	if len(changes) == 1 {
 		return changes[0]
 	}
 	return &scalar.Or{Args: changes}
+}
+
+// passesForm reports whether the action also passes on another form of an equal value in a column of
+// the parent, such as 1.00 for 1.0, or 0 for -0. CASCADE does that in PostgreSQL.
+func (c *cascade) passesForm(b *Builder, id catalog.ColumnID) bool {
+	return c.action == catalog.Cascade && !c.deleted && !b.cockroach() && !types.Exact(c.parent.Column(id).Type)
 }
 
 // values returns the child's new row after the foreign key's action. now is the parent's new key.

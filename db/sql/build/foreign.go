@@ -236,7 +236,7 @@ func (m *mutator) newKeys(f *catalog.ForeignKey) (memo.Rel, []scalar.Col) {
 	// from before a NOT VALID constraint may keep its key at every isolation level, as in PostgreSQL.
 	onlyChanged := m.spec.InLoop && m.spec.Op == plan.UpdateOp || (m.spec.RowLocks || !f.Valid) && m.spec.Op != plan.InsertOp
 	// A default can be the very key that its parent has just lost.
-	mayBeOrphan := b.setsDefault && (f.OnUpdate == catalog.SetDefault || f.OnDelete == catalog.SetDefault)
+	mayBeOrphan := b.defaulted != "" && b.defaulted == names(m.t, f.Columns)
 	if onlyChanged && !mayBeOrphan {
 		m.keep(s, f.Columns, true)
 		conds = append(conds, differs(b, s.Cols[len(cols):], cols))

@@ -182,11 +182,31 @@ func (c *Context) hasCause(cause *plan.CascadeCause) (bool, error) {
 			return false, err
 		}
 		for row := range b.N {
-			if !slices.Contains(load(b, row, cause.Old, old), nil) && !slices.EqualFunc(old, load(b, row, cause.New, now), same) {
+			if slices.Contains(load(b, row, cause.Old, old), nil) {
+				continue
+			}
+			if !slices.EqualFunc(old, load(b, row, cause.New, now), same) {
 				return true, nil
+			}
+			if changed, err := c.changesForm(cause, old, now); changed || err != nil {
+				return changed, err
 			}
 		}
 	}
+}
+
+// changesForm reports whether two equal keys differ in a form that the cascade passes on.
+func (c *Context) changesForm(cause *plan.CascadeCause, old, now []types.Datum) (bool, error) {
+	for i, t := range cause.WithForms {
+		if t == nil {
+			continue
+		}
+		differ := scalar.TextsDiffer(&scalar.Const{Value: old[i], Typ: t}, &scalar.Const{Value: now[i], Typ: t})
+		if result, err := scalar.Eval(c.Eval, differ, nil); err != nil || result == types.Bool(true) {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }
 
 // fireBefore fires the BEFORE and INSTEAD OF triggers of a row, or of the statement if both rows are

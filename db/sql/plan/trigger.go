@@ -36,6 +36,8 @@ type Trigger struct {
 type CascadeCause struct {
 	Buffer   BufferID
 	Old, New []int // positions in the buffer
+	// WithForms has the type of each column in which another text of an equal value is a change, or nil.
+	WithForms []*types.Type
 }
 
 // RowLoop runs a mutation one row at a time, so that each trigger sees the effects of the rows

@@ -246,7 +246,7 @@ func (s *Session) Set(name string, text *string, local bool) error {
 	return nil
 }
 
-// parse validates a value and applies it. It tells the client of a value that has no effect.
+// parse validates a value and applies it. It warns of one that may not do what the client expects.
 func (s *Session) parse(v *variable, text string) (value, error) {
 	next := value{input: text, shown: text, isSet: true}
 	if v.apply != nil {

@@ -324,6 +324,14 @@ CREATE TRIGGER falls BEFORE UPDATE ON falling FOR EACH ROW EXECUTE FUNCTION let_
 INSERT INTO falling VALUES (1)
 DELETE FROM fallback
   => error 23503
+-- The other keys of the row are not checked again.
+DROP TABLE falling
+CREATE TABLE falling (k int DEFAULT 2 REFERENCES fallback ON DELETE SET DEFAULT, other int)
+CREATE TRIGGER falls BEFORE UPDATE ON falling FOR EACH ROW EXECUTE FUNCTION let_fall()
+INSERT INTO fallback VALUES (2); INSERT INTO falling VALUES (1, 99)
+ALTER TABLE falling ADD FOREIGN KEY (other) REFERENCES fallback ON DELETE SET DEFAULT NOT VALID
+DELETE FROM fallback WHERE k = 1; TABLE falling
+  => k|other: 2|99
 
 -- ON UPDATE CASCADE passes on another form of an equal key.
 CREATE EXTENSION IF NOT EXISTS citext
@@ -336,6 +344,14 @@ UPDATE spelled SET n = 1.00; TABLE respelled
   => x|n|s: 0|1.00|a
 UPDATE spelled SET s = 'A'; TABLE respelled
   => x|n|s: 0|1.00|A
+CREATE FUNCTION count_respelled() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE NOTICE '@%', (SELECT count(*) FROM changed); RETURN NULL; END $$
+CREATE TRIGGER counts AFTER UPDATE ON respelled REFERENCING NEW TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION count_respelled()
+UPDATE spelled SET n = 1.000
+  => @1
+UPDATE spelled SET n = 1.000
+CREATE TABLE listed (a numeric[] PRIMARY KEY); CREATE TABLE relisted (a numeric[] REFERENCES listed ON UPDATE CASCADE)
+INSERT INTO listed VALUES ('{1}'); INSERT INTO relisted TABLE listed; UPDATE listed SET a = '{1.0}'; TABLE relisted
+  => a: {1.0}
 
 -- A time zone that starts with a colon names a file.
 SET timezone = '::1'
