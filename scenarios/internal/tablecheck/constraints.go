@@ -159,6 +159,10 @@ func (c *constraint) refersElsewhere() bool { return c.kind == foreignKind && c.
 // checkConstraints counts the constraints of the current database, and describes rows that violate them.
 func (r *Result) checkConstraints(t env.Task, db *comparisons) error {
 	for _, list := range []string{listConstraints, listNotNull} {
+		// The catalog omits the schemas of the search path from the names of functions.
+		if err := db.searchSchemaOf(t, "public."); err != nil {
+			return err
+		}
 		rows, err := db.Exec(t, db.Scope.withTables(list))
 		if err != nil {
 			return err

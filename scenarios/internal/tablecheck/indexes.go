@@ -24,6 +24,7 @@ import (
 type Result struct {
 	// Queries are those that have looked for wrong entries and rows, sorted. Each runs in the default
 	// database and names all tables that it reads. If some do not, Queries has only NotRepeatable.
+	// One that names a type outside the schema public fails when it is repeated.
 	Queries []string
 
 	indexes     int
@@ -44,7 +45,7 @@ type comparisons struct {
 	unrepeatable bool // see Result.Queries
 	asked        []string
 	database     string // the current one
-	searched     string // the first schema of the search path
+	searched     string // the last schema of the search path
 	answers      map[question][][]string
 	answered     func() // called for each new answer
 }
@@ -87,15 +88,15 @@ func (c *comparisons) ask(t env.Task, table, sql string) ([][]string, error) {
 	return c.answers[key], c.switchDialect(t, "cockroachdb")
 }
 
-// searchSchemaOf puts a table's schema first on the search path of the transaction. The catalog names
-// types as they were written, which is usually without the schema that they share with the table.
+// searchSchemaOf puts a table's schema on the search path of the transaction, after public. The catalog
+// names types as they were written, which is usually without the schema that they share with the table.
 func (c *comparisons) searchSchemaOf(t env.Task, table string) error {
 	schema := strings.TrimSuffix(schemaPrefix.FindString(table), ".")
 	if schema == c.searched {
 		return nil
 	}
 	c.searched = schema
-	_, err := c.Exec(t, "SET LOCAL search_path = "+schema+", public")
+	_, err := c.Exec(t, "SET LOCAL search_path = public, "+schema)
 	return err
 }
 

@@ -10,7 +10,7 @@ import (
 
 // unit is a transaction or statement of an episode's second phase.
 type unit struct {
-	// signals, changesSchema and updates are set once it has sent such a statement.
+	// signals, changesSchema and updates are set once it has sent a statement that may do that.
 	signals, changesSchema, updates bool
 	// end is 0 while it runs, and stays 0 after an interruption with an unknown outcome.
 	end int64
@@ -50,7 +50,7 @@ func (c *client) contend() {
 		e.sent = append(e.sent, statement)
 		u.signals = u.signals || statement.Signals()
 		u.changesSchema = u.changesSchema || statement.MayChangeSchema()
-		u.updates = u.updates || statement.Mentions("update")
+		u.updates = u.updates || !statement.ControlsTransaction() // a trigger, routine or foreign key can do it too
 		step := c.sendClaiming(s, statement, func() excuse.Claim {
 			claim := e.claim(u, began)
 			claim.ReadCommitted = c.honorsLevels && statements[0].Mentions("committed")

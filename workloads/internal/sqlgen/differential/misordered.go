@@ -38,7 +38,7 @@ func (m misorderedColumns) areComparedBy(s *corpus.Statement) bool {
 	})
 }
 
-// comparer says where a comparison stands.
+// comparer is the kind of statement that has a comparison.
 type comparer string
 
 const (
