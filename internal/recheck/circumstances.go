@@ -107,6 +107,7 @@ type contrast struct {
 	failed, passed int
 	common         circumstances  // that every failure reached before its violation
 	inPassing      map[string]int // the number of passing runs with each circumstance
+	longestPass    time.Duration  // the latest end of a passing run
 	// listed has the checks with a verdict in a passing run. Some checks appear only when they fail.
 	listed map[string]bool
 	// listedByFailures has those of the failing runs. A run that was cut lacks some.
@@ -136,6 +137,9 @@ func (x *contrast) add(t *Trial, fails bool) {
 		maps.DeleteFunc(x.common, func(name string, _ time.Duration) bool { return c.lacks(name) })
 	case !t.Result.Violated() && c.counts(t.Result, nil):
 		x.passed++
+		if t.details != nil {
+			x.longestPass = max(x.longestPass, time.Duration(t.details.outcome.End))
+		}
 		for name := range c {
 			x.inPassing[name]++
 		}
@@ -143,6 +147,12 @@ func (x *contrast) add(t *Trial, fails bool) {
 			x.listed[v.Check] = true
 		}
 	}
+}
+
+// isOvertime reports whether a failure of liveness first reached a circumstance after all passing runs had
+// ended. The run lasted that long only because its check was still waiting, so that is an effect.
+func (x *contrast) isOvertime(name string) bool {
+	return x.failure.Outcome == run.Outcomes[run.ExitLiveness] && x.longestPass > 0 && x.common[name] > x.longestPass
 }
 
 // ranked returns the common circumstances that keep accepts, with at most maxProbes probes. Those that few
@@ -153,7 +163,7 @@ func (x *contrast) ranked(maxProbes int, keep func(name string) bool) []string {
 		return cmp.Or(cmp.Compare(x.inPassing[a], x.inPassing[b]), cmp.Compare(x.common[b], x.common[a]), cmp.Compare(a, b))
 	}) {
 		isProbe := strings.HasPrefix(name, probePrefix)
-		if strings.HasPrefix(name, checkPrefix) || strings.HasPrefix(name, volumePrefix) || !keep(name) || isProbe && maxProbes == 0 {
+		if strings.HasPrefix(name, checkPrefix) || strings.HasPrefix(name, volumePrefix) || x.isOvertime(name) || !keep(name) || isProbe && maxProbes == 0 {
 			continue
 		}
 		if isProbe {

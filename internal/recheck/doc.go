@@ -24,8 +24,9 @@
 //
 // A passing run counts only if the failing checks judged it, and if it had the faults and probes that
 // set failures apart. Probes that were first reached after the violation are its effects, and are left
-// out. An earlier probe can be an effect of the bug too, but no run of the failing build can distinguish it
-// from a precondition. It is waived only if the fix deletes it from the system, or if the user says so.
+// out. So are those that a failure of liveness reached only after the end of all passing runs. An earlier
+// probe can be an effect of the bug too, but no run of the failing build can distinguish it from a
+// precondition. It is waived only if the fix deletes it from the system, or if the user says so.
 // The rate among all runs then replaces the rate among those that reach the circumstances.
 //
 // # Confidence

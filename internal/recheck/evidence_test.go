@@ -5,8 +5,10 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"simulacrum/nemesis"
+	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
@@ -120,5 +122,23 @@ func TestUsualPinMustStillBeReached(t *testing.T) {
 	x.add(passing, false)
 	if got := x.someRun(nil); !slices.Equal(got, []string{pinPrefix + "half of it"}) {
 		t.Errorf("some run needs %q", got)
+	}
+}
+
+// A check of liveness waits before it fails, and the system meanwhile reaches what no passing run does.
+func TestProbesOfOvertimeAreNotRequired(t *testing.T) {
+	timed := func(verdict string, end time.Duration, probes circumstances) *Trial {
+		trial := trialOf(verdict, run.WordOK)
+		trial.details = &runDetails{probes: probes, violatedAt: end, outcome: &harness.Outcome{End: sim.Time(end)}}
+		return trial
+	}
+	failing := timed(run.WordViolation, 90*time.Second, circumstances{"probe: early": time.Second, "probe: late": time.Minute})
+	for exit, want := range map[int][]string{run.ExitLiveness: {"probe: early"}, run.ExitSafety: {"probe: late", "probe: early"}} {
+		x := newContrast(&spec.Origin{Outcome: run.Outcomes[exit]})
+		x.add(failing, true)
+		x.add(timed(run.WordOK, 30*time.Second, nil), false)
+		if got := x.someRun(nil); !slices.Equal(got, want) {
+			t.Errorf("a %s requires %q, want %q", run.Outcomes[exit], got, want)
+		}
 	}
 }
