@@ -3,7 +3,6 @@ package kv
 import (
 	"cmp"
 	"errors"
-	"time"
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
@@ -83,7 +82,7 @@ type TxnHandle struct {
 	patient  bool // see Header.Patient
 	record   bool // see Header.RecordFirst
 	fixed    bool // the client chose the timestamp: no attempt can do better
-	restarts int
+	restarts int  // the calls of Restart
 	ended    bool
 	aborted  bool                    // Rollback has ended it
 	along    *companion              // sent with the next batch; nil: none
@@ -98,23 +97,6 @@ type TxnHandle struct {
 type companion struct {
 	request Request
 	check   func(Response) error
-}
-
-// immediateRestarts is the number of attempts that Restart begins without a pause.
-const immediateRestarts = 20
-
-// Restart begins the next attempt after an error that is Retryable. After many attempts it pauses
-// first, because a local range can refuse each one at once until the clock passes its timestamp cache.
-func (tx *TxnHandle) Restart(t env.Task) error {
-	tx.restarts++
-	if tx.restarts > immediateRestarts {
-		_ = t.Sleep(time.Millisecond) // the next request returns the task's error
-	}
-	if err := tx.sender.Restart(t); err != nil {
-		return err
-	}
-	tx.deadline = hlc.Timestamp{}
-	return nil
 }
 
 // Txn is the transaction as it stands. It must not be changed.
