@@ -26,12 +26,12 @@ func main() {
 func run(args []string, stdout, stderr io.Writer) int {
 	c := Config{Log: stderr}
 	var dir, only string
-	var verbose, explain, sweepsOnly, auto bool
+	var verbose, explain, auto bool
 	f := flag.NewFlagSet("mutants", flag.ContinueOnError)
 	f.SetOutput(stderr)
 	f.StringVar(&dir, "dir", "", "folder of patch `files` (required without -auto)")
 	f.StringVar(&only, "only", "", "measure only these `ids`, separated by commas; M* is all that begin with M")
-	f.BoolVar(&sweepsOnly, "sweeps-only", false, "leave out the tests that patches name, and the patches without scenarios")
+	f.BoolVar(&c.SweepsOnly, "sweeps-only", false, "leave out the tests that patches name, and the patches without scenarios; with -recheck, only look for the failures to keep")
 	f.BoolVar(&c.TestsOnly, "tests-only", false, "run only the tests that patches name, and leave out the patches without tests")
 	f.DurationVar(&c.Budget, "budget", 0, "processor `time` after which a block ends without a catch (default: no limit; 5m with -auto)")
 	f.IntVar(&c.Seeds, "seeds", 200, "seeds in a block: a mutant that survives them all is not caught; with -budget the default is 10000")
@@ -71,7 +71,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	} else if err == nil && c.Contributions {
 		err = reportContributions(c, fields(dir), stdout)
 	} else if err == nil {
-		code, err = measurePatches(c, dir, only, sweepsOnly, explain, stdout)
+		code, err = measurePatches(c, dir, only, explain, stdout)
 	}
 	if err != nil {
 		fmt.Fprintln(stderr, "mutants:", err)
@@ -151,7 +151,7 @@ func (c *Config) prepare(f *flag.FlagSet, auto bool) (err error) {
 }
 
 // measurePatches measures the patches of a folder, or -explain, -search or recheck with them.
-func measurePatches(c Config, dir, only string, sweepsOnly, explain bool, stdout io.Writer) (int, error) {
+func measurePatches(c Config, dir, only string, explain bool, stdout io.Writer) (int, error) {
 	if dir == "" {
 		return 0, errors.New("-dir is missing: name a folder of patches, such as -dir internal/mutants/patches")
 	}
@@ -167,7 +167,7 @@ func measurePatches(c Config, dir, only string, sweepsOnly, explain bool, stdout
 	if !explain && !c.Search {
 		c.applyChoice(mutants)
 	}
-	if sweepsOnly {
+	if c.SweepsOnly {
 		mutants = withoutTests(mutants)
 	}
 	if c.TestsOnly {
@@ -176,7 +176,7 @@ func measurePatches(c Config, dir, only string, sweepsOnly, explain bool, stdout
 	switch {
 	case err != nil:
 		return 0, err
-	case c.TestsOnly && (sweepsOnly || explain || c.Search || c.Table != "" || c.Jobs == 0):
+	case c.TestsOnly && (c.SweepsOnly || explain || c.Search || c.Table != "" || c.Jobs == 0):
 		return 0, errors.New("-tests-only cannot be combined with -sweeps-only, -explain, -search, -table or -jobs 0")
 	case len(mutants) == 0:
 		return 0, errors.New("no patch is left to measure: -tests-only needs one that names tests, and -sweeps-only one that names scenarios")

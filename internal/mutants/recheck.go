@@ -27,6 +27,9 @@ const (
 // the last run may start just before a budget ends.
 const goneLimit, recheckBudget = time.Minute, 56 * time.Second
 
+// rareFrom is the least number of runs that a sweep needs for a failure that is worth keeping.
+const rareFrom = 20
+
 // unrelatedPatch changes every trace, and no rule.
 //
 //go:embed unrelated.patch
@@ -159,6 +162,10 @@ func (l *recheckLab) score(m Mutant) (*recheckScore, error) {
 	if err != nil || stored == "" {
 		return s, err
 	}
+	l.say("%s: %v", m.ID, s.Sweep)
+	if l.SweepsOnly {
+		return s, s.save(file)
+	}
 	recheck := []string{"recheck", "-json", "-budget", recheckBudget.String(), "-out", dir, kept}
 	for _, step := range []struct {
 		result **recheckStep
@@ -189,7 +196,7 @@ func (s *recheckScore) save(file string) error {
 	return os.WriteFile(file, text, 0o666)
 }
 
-// storeFailure returns the folder of a run that catches the mutant, or "" if a sweep finds none.
+// storeFailure returns the folder of a run that catches the mutant, or "" if sweeps find no rare one.
 func (l *recheckLab) storeFailure(m Mutant, bin Binary, s *recheckScore, dir string) (string, error) {
 	for swept := false; ; swept = true {
 		if first := s.Sweep.First; first != nil {
@@ -207,12 +214,27 @@ func (l *recheckLab) storeFailure(m Mutant, bin Binary, s *recheckScore, dir str
 		}
 		scenarios, err := l.scenarios(m, runs)
 		if err == nil {
-			s.Sweep, err = SweepBlock(runs, scenarios, 1, l.Seeds, l.Jobs, l.Budget, l.counts(false))
+			s.Sweep, err = sweepUntilRare(scenarios, func(scenarios []string) (Block, error) {
+				return SweepBlock(runs, scenarios, 1, l.Seeds, l.Jobs, l.Budget, l.counts(false))
+			})
 		}
 		if err = cmp.Or(err, runs.Close()); err != nil {
 			return "", err
 		}
 	}
+}
+
+// sweepUntilRare returns the first sweep that needs at least rareFrom runs. Each one leaves out the
+// scenario that ended the previous one. The result has no catch if no scenario is left.
+func sweepUntilRare(scenarios []string, sweep func(scenarios []string) (Block, error)) (Block, error) {
+	for len(scenarios) > 0 {
+		b, err := sweep(scenarios)
+		if err != nil || b.First == nil || b.Tried >= rareFrom {
+			return b, err
+		}
+		scenarios = slices.DeleteFunc(slices.Clone(scenarios), func(name string) bool { return name == b.First.Scenario })
+	}
+	return Block{}, nil
 }
 
 // execute runs the command, and reads its answer if it prints JSON.
@@ -244,6 +266,10 @@ func printRechecks(stdout io.Writer, mutants []Mutant, scores []*recheckScore) (
 	var ratios []float64
 	gone, wrong := 0, 0
 	for i, s := range scores {
+		if s.Sweep.Tried == 0 {
+			fmt.Fprintf(t, "%s\tcaught in fewer than %d runs\n", mutants[i].ID, rareFrom)
+			continue
+		}
 		if s.Removed == nil {
 			fmt.Fprintf(t, "%s\t%v\n", mutants[i].ID, s.Sweep)
 			continue

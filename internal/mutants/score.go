@@ -28,6 +28,7 @@ type Config struct {
 	CheckOnly     bool           // type-check the patches, and run nothing
 	TestsOnly     bool           // run the tests that patches name, and no sweeps
 	Search        bool           // compare -search with fresh seeds
+	SweepsOnly    bool           // run no tests; with Recheck, stop after the sweep
 	Recheck       bool           // measure keep and recheck
 	Table         string         // document whose table is brought up to date; empty: none
 	Choice        scenarioChoice // of the scenarios to sweep
