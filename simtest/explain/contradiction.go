@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"simulacrum/checker/report"
+	"simulacrum/internal/decisive"
 	"simulacrum/sim"
 	"simulacrum/simtest/cli/output"
 )
@@ -21,11 +22,11 @@ func (f *forker) explainContradiction(x *report.Explanation) error {
 	if a.contradicts == 0 {
 		return nil
 	}
-	first, err := f.subject.record(window{a.contradicts, a.contradicts})
+	first, err := f.subject.record(decisive.Window{From: a.contradicts, To: a.contradicts})
 	if err != nil {
 		return err
 	}
-	rest, err := f.subject.record(window{a.contradicts + 1, a.event})
+	rest, err := f.subject.record(decisive.Window{From: a.contradicts + 1, To: a.event})
 	if err != nil || len(first) == 0 || len(rest) == 0 {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"simulacrum/checker/report"
+	"simulacrum/internal/decisive"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/simtest/cli/output"
@@ -24,9 +25,9 @@ const (
 )
 
 // record repeats a run and returns the events of a window, or the final maxRecorded of them.
-func (t trial) record(w window) ([]sim.Event, error) {
+func (t trial) record(w decisive.Window) ([]sim.Event, error) {
 	opt := t.outcome.Options
-	opt.Until, opt.Record, opt.RecordFrom, opt.RecordTo = t.log.timeOf(w.to)+1, true, max(w.from, w.to-min(w.to, maxRecorded)), w.to+1
+	opt.Until, opt.Record, opt.RecordFrom, opt.RecordTo = t.log.timeOf(w.To)+1, true, max(w.From, w.To-min(w.To, maxRecorded)), w.To+1
 	r, err := t.outcome.Repeat(opt, nil)
 	if err != nil {
 		return nil, err
@@ -35,14 +36,14 @@ func (t trial) record(w window) ([]sim.Event, error) {
 }
 
 // workFor returns the events of a window that worked for an anomaly's operations, in order.
-func (t trial) workFor(a anomaly, w window) (events []uint64) {
+func (t trial) workFor(a anomaly, w decisive.Window) (events []uint64) {
 	for i := range a.ops {
 		if id := a.ops[i].ID; id < len(t.log.errands) {
 			events = append(events, t.log.errands[id].events...)
 		}
 	}
 	slices.Sort(events)
-	return slices.DeleteFunc(slices.Compact(events), func(event uint64) bool { return !w.contains(event) })
+	return slices.DeleteFunc(slices.Compact(events), func(event uint64) bool { return !w.Contains(event) })
 }
 
 // causesOfLast returns the last of consecutive events and its chain of causes among them, in order.
@@ -58,7 +59,7 @@ func causesOfLast(recorded []sim.Event) (events []uint64) {
 // the work for its operations, or else its chain of causes. If the violation has neither, it
 // returns all but timers and pings. If only some machines run the code under test, it returns their
 // events instead. more counts the rest.
-func (f *forker) decisiveEvents(w window) (events []report.Event, more int, err error) {
+func (f *forker) decisiveEvents(w decisive.Window) (events []report.Event, more int, err error) {
 	recorded, err := f.subject.record(w)
 	if err != nil {
 		return nil, 0, err
@@ -78,7 +79,7 @@ func (f *forker) decisiveEvents(w window) (events []report.Event, more int, err 
 		}
 	}
 	events = events[max(0, len(events)-maxListedEvents):]
-	return events, int(w.to-w.from+1) - len(events), nil
+	return events, int(w.To-w.From+1) - len(events), nil
 }
 
 // briefNotes returns at most maxNotes remarks, preferably those about the anomaly's place, and a
@@ -106,7 +107,7 @@ func (f *forker) canMatter(l disk.Loss) bool {
 	hits := func(machines []string) bool {
 		return machines == nil || slices.Contains(machines, placeName.FindString(l.Disk)) || slices.Contains(machines, l.Disk)
 	}
-	if f.witnesses != nil && !(window{f.anomaly.contradicts, f.anomaly.event}).contains(l.Event) {
+	if f.witnesses != nil && !(decisive.Window{From: f.anomaly.contradicts, To: f.anomaly.event}).Contains(l.Event) {
 		return false
 	}
 	return l.Event <= f.lastEvent() && hits(f.witnesses) && hits(f.machines)
@@ -123,7 +124,7 @@ func (f *forker) explainPowerLosses(x *report.Explanation) error {
 				first = min(first, file.WriteEvent)
 			}
 		}
-		recorded, err := f.subject.record(window{first, loss.Event})
+		recorded, err := f.subject.record(decisive.Window{From: first, To: loss.Event})
 		if err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"simulacrum/checker/report"
+	"simulacrum/internal/decisive"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
@@ -124,39 +125,39 @@ func (f *forker) hasSameViolation(future trial) bool {
 
 // explain adds the curve and the decisive window.
 func (f *forker) explain(x *report.Explanation, deadline time.Time) (err error) {
-	search := &windowSearch{
-		last: f.lastEvent(), exact: f.anomaly.exact, firstCall: f.anomaly.firstCall(f.subject.outcome),
-		measure: func(event uint64) report.CurvePoint { return f.measure(event, deadline) },
+	search := &decisive.Search{
+		Last: f.lastEvent(), Exact: f.anomaly.exact, FirstCall: f.anomaly.firstCall(f.subject.outcome),
+		Measure: func(event uint64) report.CurvePoint { return f.measure(event, deadline) },
 	}
 	var text []string
 	if f.anomaly.located {
-		search.wrongAt = cmp.Or(f.origin, f.anomaly.event)
-		text = append(text, fmt.Sprintf("The check points to %s (event %d).", f.subject.log.timeOf(search.wrongAt), search.wrongAt))
+		search.WrongAt = cmp.Or(f.origin, f.anomaly.event)
+		text = append(text, fmt.Sprintf("The check points to %s (event %d).", f.subject.log.timeOf(search.WrongAt), search.WrongAt))
 	}
 	withWrites, extended := f.anomaly.withEarlierWrites(f.subject.outcome.History)
 	if extended {
-		search.lastSeen = withWrites.firstCall(f.subject.outcome)
+		search.LastSeen = withWrites.firstCall(f.subject.outcome)
 	}
-	w, found := search.run()
-	if points := search.curve(); len(points) > 0 {
-		x.Curve = &report.FailureCurve{Points: points, Until: int64(f.horizon), Note: f.curveNote(!search.incomplete)}
+	w, found := search.Run()
+	if points := search.Curve(); len(points) > 0 {
+		x.Curve = &report.FailureCurve{Points: points, Until: int64(f.horizon), Note: f.curveNote(!search.Incomplete)}
 	}
-	switch first := search.points[max(w.from, 1)]; {
-	case search.latent:
+	switch first := search.Points[max(w.From, 1)]; {
+	case search.Latent:
 		f.anomaly = withWrites
 		text = append(text, fmt.Sprintf("Every future fails once that read is called, so the state was probably wrong before. The window starts when its keys were last read or first written, and is %s.",
 			f.describeWindow(w)))
 	case found:
 		text = append(text, fmt.Sprintf("The decisive window is %s. At its start, %d of %d futures have this violation; at its end, it is certain.",
 			f.describeWindow(w), first.Failed, first.Total))
-	case search.predetermined():
+	case search.Predetermined():
 		text = append(text, fmt.Sprintf("No random choice is decisive: %d of %d futures have this violation even when forked at the first event.", first.Failed, first.Total))
 	default:
 		text = append(text, "Too few futures ran to find the decisive moment; raise -budget.")
 	}
 	if !found && f.anomaly.located && x.Curve != nil {
 		var trigger string
-		if w, trigger, err = f.windowFromTrigger(search.wrongAt); err != nil {
+		if w, trigger, err = f.windowFromTrigger(search.WrongAt); err != nil {
 			return err
 		}
 		found = true
@@ -172,30 +173,30 @@ func (f *forker) explain(x *report.Explanation, deadline time.Time) (err error) 
 	x.Blocks = append(x.Blocks, report.TextBlock{Title: "When it became inevitable", Text: strings.Join(text, " ")})
 	if found {
 		c, log := x.Curve, f.subject.log
-		c.From, c.To, c.FromEvent, c.ToEvent = int64(log.timeOf(w.from)), int64(log.timeOf(w.to)), w.from, w.to
+		c.From, c.To, c.FromEvent, c.ToEvent = int64(log.timeOf(w.From)), int64(log.timeOf(w.To)), w.From, w.To
 		c.Events, c.MoreEvents, err = f.decisiveEvents(w)
 	}
 	return err
 }
 
-func (f *forker) describeWindow(w window) string {
-	from, to := f.subject.log.timeOf(w.from), f.subject.log.timeOf(w.to)
-	return fmt.Sprintf("the %v from %s (event %d) to %s (event %d)", to.Sub(from).Round(time.Microsecond), from, w.from, to, w.to)
+func (f *forker) describeWindow(w decisive.Window) string {
+	from, to := f.subject.log.timeOf(w.From), f.subject.log.timeOf(w.To)
+	return fmt.Sprintf("the %v from %s (event %d) to %s (event %d)", to.Sub(from).Round(time.Microsecond), from, w.From, to, w.To)
 }
 
 // windowFromTrigger returns the window of a violation for which forks found none, and names its
 // trigger. That is the last fault that began before the violation, since the reduced run needs
 // its faults. Without one, it follows the violation's causes back to a timer.
-func (f *forker) windowFromTrigger(end uint64) (w window, trigger string, err error) {
+func (f *forker) windowFromTrigger(end uint64) (w decisive.Window, trigger string, err error) {
 	log := f.subject.log
 	for _, fault := range f.subject.outcome.Faults {
 		// The first event at that time, or the one with the probe that the fault waited for.
 		start := log.lastEventBy(sim.Time(fault.Start)-1) + 1
-		if fault.Done > 0 && start <= end && start > w.from {
-			w = window{start, end}
+		if fault.Done > 0 && start <= end && start > w.From {
+			w = decisive.Window{From: start, To: end}
 		}
 	}
-	if w.from > 0 {
+	if w.From > 0 {
 		return w, "the last fault", nil
 	}
 	w, err = f.subject.sinceLastTimer(end)
@@ -203,12 +204,12 @@ func (f *forker) windowFromTrigger(end uint64) (w window, trigger string, err er
 }
 
 // sinceLastTimer returns the window from the last timer in an event's chain of causes to the event.
-func (t trial) sinceLastTimer(end uint64) (window, error) {
-	w := window{end, end}
-	recorded, err := t.record(window{1, end})
+func (t trial) sinceLastTimer(end uint64) (decisive.Window, error) {
+	w := decisive.Window{From: end, To: end}
+	recorded, err := t.record(decisive.Window{From: 1, To: end})
 	for _, cause := range slices.Backward(causesOfLast(recorded)) {
 		e := &recorded[cause-recorded[0].Number]
-		if w.from = cause; !strings.HasPrefix(e.Label, "net.") && e.At.Sub(t.log.timeOf(e.Cause)) >= minTimer {
+		if w.From = cause; !strings.HasPrefix(e.Label, "net.") && e.At.Sub(t.log.timeOf(e.Cause)) >= minTimer {
 			break
 		}
 	}

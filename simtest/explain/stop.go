@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/internal/decisive"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 )
@@ -21,8 +22,8 @@ type stopTimes struct {
 	end sim.Time
 }
 
-func (s stopTimes) window(log *workLog) window {
-	return window{log.lastEventBy(s.passes) + 1, log.lastEventBy(s.end)}
+func (s stopTimes) window(log *workLog) decisive.Window {
+	return decisive.Window{From: log.lastEventBy(s.passes) + 1, To: log.lastEventBy(s.end)}
 }
 
 // bisectStop searches for the earliest time at which the clients can stop so that the check still
