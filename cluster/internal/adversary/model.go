@@ -1,6 +1,7 @@
 package adversary
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -81,7 +82,11 @@ func (m *model) check(horizon hlc.Timestamp) error {
 	})
 	for _, check := range []func(*attempt) error{m.checkOutcome, m.checkReads} {
 		for _, a := range due {
-			if err := check(a); err != nil {
+			switch err := check(a); {
+			case errors.As(err, new(responseError)):
+				// The first line becomes the signature. One bug reaches all kinds of attempts and requests.
+				return fmt.Errorf("a response does not follow from the committed versions\n%s: %w", a, err)
+			case err != nil:
 				return fmt.Errorf("%s: %w", a, err)
 			}
 		}

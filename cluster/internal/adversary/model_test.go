@@ -68,3 +68,15 @@ func TestModelFindsViolations(t *testing.T) {
 		}
 	}
 }
+
+// keep and sweeps recognize a failure by the first line of its description.
+func TestWrongResponsesShareTheirFirstLine(t *testing.T) {
+	missing, repeated := newExample(), newExample()
+	missing.scan.Rows = nil
+	repeated.scan.Rows = append(repeated.scan.Rows, repeated.scan.Rows...)
+	repeated.reader.txn.Isolation = kv.RepeatableRead
+	first, _, _ := strings.Cut(fmt.Sprint(missing.check(at(100))), "\n")
+	if second := fmt.Sprint(repeated.check(at(100))); !strings.HasPrefix(second, first+"\n") {
+		t.Errorf("the descriptions are %q and %q", first, second)
+	}
+}

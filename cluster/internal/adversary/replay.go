@@ -30,9 +30,14 @@ type write struct {
 	batch int
 }
 
+// responseError describes the first response that a replay contradicts.
+type responseError string
+
+func (e responseError) Error() string { return string(e) }
+
 func (r *replay) fail(format string, args ...any) {
 	if r.err == nil {
-		r.err = fmt.Errorf("%s, in batch %d: %s", fmt.Sprintf(format, args...), r.index, r.batches[r.index])
+		r.err = responseError(fmt.Sprintf("%s, in batch %d: %s", fmt.Sprintf(format, args...), r.index, r.batches[r.index]))
 	}
 }
 
