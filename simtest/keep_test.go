@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -58,6 +59,41 @@ func TestKeepWidensARace(t *testing.T) {
 		t.Errorf("the failures do not depend on a hold:\n%s", text)
 	}
 	expectOf(t, racySystem(true), "recheck kept.toml", run.ExitOK, "gone")
+}
+
+// latentSystem returns a node that is seldom damaged at T+2s. One of two assertions notices that at T+8s.
+// A second bug ends a tenth of all runs in between.
+func latentSystem(hasSecondBug bool) *System {
+	s := racySystem(true)
+	s.Duration, s.Plan = 10*time.Second, nil
+	s.Node = func(t env.Task, e env.Env) error {
+		rng, damaged := e.Rand("node"), false
+		e.Go("worker", func(t env.Task) {
+			for tick := 1; t.Sleep(100*time.Millisecond) == nil; tick++ {
+				switch {
+				case tick == 20:
+					damaged = rng.IntN(100) == 0
+				case tick == 50 && hasSecondBug && rng.IntN(10) == 0:
+					panic("a second bug")
+				case tick == 80 && damaged:
+					panic([]string{"the index is damaged", "the log is damaged"}[rng.IntN(2)])
+				}
+			}
+		})
+		return nil
+	}
+	return s
+}
+
+func TestKeepAddsTheSymptomsOfOneCause(t *testing.T) {
+	soak.Slow(t)
+	storeFailureOf(t, latentSystem(false))
+	expectOf(t, latentSystem(true), "keep -jobs 1 -budget 3s -o kept.toml run", run.ExitOK, "The same cause can also end as safety violation: panics")
+	text, _ := os.ReadFile("kept.toml")
+	signatures := string(regexp.MustCompile(`(?m)^signatures = .*`).Find(text))
+	if !strings.Contains(signatures, "index") || !strings.Contains(signatures, "log") || strings.Contains(signatures, "second") {
+		t.Errorf("the file has the %s", signatures)
+	}
 }
 
 func TestKeptRunsStopAfterTheViolation(t *testing.T) {

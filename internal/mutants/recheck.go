@@ -16,11 +16,11 @@ import (
 	"time"
 )
 
-// The mutants for -recheck are among those of the folder patches whose sweeps have needed at least 20 runs.
+// The mutants for -recheck are among those of the folder patches for which sweepUntilRare has found a failure.
 // Use only the first half to improve recheck, so that the second can measure it.
 const (
-	recheckFirstHalf  = "A07,A18,X03,C06,E08,F12,G16,H08,H14,J20,M16,M57R,M92,Q22,U07"
-	recheckSecondHalf = "A05,A08,A13,C05,C09,E11,L01,M11,M44,M49,M70B,M93,M95,N14,Q31"
+	recheckFirstHalf  = "A05,A08,A13,C05,C09,E11,L01,M11,M44,M49,M70B,M93,M95,N14,Q31"
+	recheckSecondHalf = "C03,C04,C12,C15,C16,D08,E13,F09,H13,I03,I07,I11,M14,M17,M24"
 )
 
 // An answer "gone" counts if it takes at most goneLimit of processor time. recheckBudget is less, because
@@ -199,7 +199,7 @@ func (s *recheckScore) save(file string) error {
 // storeFailure returns the folder of a run that catches the mutant, or "" if sweeps find no rare one.
 func (l *recheckLab) storeFailure(m Mutant, bin Binary, s *recheckScore, dir string) (string, error) {
 	for swept := false; ; swept = true {
-		if first := s.Sweep.First; first != nil {
+		if first := s.Sweep.First; first != nil && s.Sweep.Tried >= rareFrom {
 			step, err := l.execute(bin, "-scenario", first.Scenario, "-seed", fmt.Sprint(first.Seed), "-out", dir)
 			if err != nil || step.Exit == first.Exit {
 				return filepath.Join(dir, fmt.Sprintf("%s-%d", first.Scenario, first.Seed)), err

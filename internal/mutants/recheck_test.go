@@ -34,6 +34,19 @@ func TestRecheckInputsExist(t *testing.T) {
 	}
 }
 
+func TestSweepLeavesOutScenariosWithEarlyCatches(t *testing.T) {
+	needs := map[string]int{"quick": 3, "slow": rareFrom}
+	sweep := func(scenarios []string) (Block, error) {
+		return Block{First: &Outcome{Trial: Trial{Scenario: scenarios[0]}}, Tried: needs[scenarios[0]]}, nil
+	}
+	if b, err := sweepUntilRare([]string{"quick", "slow"}, sweep); err != nil || b.First.Scenario != "slow" {
+		t.Errorf("the mutant is %v (%v)", b, err)
+	}
+	if b, err := sweepUntilRare([]string{"quick"}, sweep); err != nil || b.First != nil {
+		t.Errorf("the mutant is %v (%v)", b, err)
+	}
+}
+
 // TestBisectFindsAMutant runs the manual's command on 16 commits of tinyraft, which all change its traces.
 func TestBisectFindsAMutant(t *testing.T) {
 	soak.Only(t)

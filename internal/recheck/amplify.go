@@ -1,7 +1,9 @@
 package recheck
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -9,6 +11,7 @@ import (
 	"simulacrum/internal/aim"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
+	"simulacrum/simtest/spec"
 )
 
 // A rare failure usually needs something to happen within a short window. The steps in this file widen
@@ -18,7 +21,7 @@ import (
 const (
 	// maxAmplifiers limits the steps of one rewrite.
 	maxAmplifiers = 6
-	// raceLead is how long before a violation its race is assumed to have happened at most.
+	// raceLead is how long before a violation its race is assumed to have happened, if its cause is unknown.
 	raceLead = 3 * time.Second
 	// addedPathsOneIn is the number of buggified paths of which a step forces one.
 	addedPathsOneIn = 6
@@ -28,12 +31,25 @@ const (
 
 var holdLengths = []time.Duration{20 * time.Millisecond, 200 * time.Millisecond, 1500 * time.Millisecond}
 
-// amplify takes several random steps that add faults or make them more frequent.
+// amplify takes several random steps that add faults or make them more frequent. A good step causes a
+// failure soon, so it often shortens the run, which lets a budget try more of them.
 func (w *rewriter) amplify() {
-	steps := []func(*rewriter){(*rewriter).holdAtWait, (*rewriter).holdAtWait, (*rewriter).addPaths, (*rewriter).quicken, (*rewriter).react}
+	steps := []func(*rewriter){(*rewriter).holdAtWait, (*rewriter).holdAtWait, (*rewriter).addPaths, (*rewriter).quicken,
+		(*rewriter).aimThroughout, (*rewriter).reactThroughout}
 	for range 2 + w.rng.IntN(maxAmplifiers-1) {
 		steps[w.rng.IntN(len(steps))](w)
 	}
+	for w.faultTime() > minWindow+2*w.causeLead && w.rng.IntN(4) > 0 {
+		before := w.faultTime()
+		if w.halve(); w.faultTime() == before {
+			break
+		}
+	}
+}
+
+// faultTime returns the time from the start of the fault window to the end of the clients' work.
+func (w *rewriter) faultTime() time.Duration {
+	return min(time.Duration(w.spec.Duration), cmp.Or(w.until, math.MaxInt64)) - time.Duration(w.spec.Faults.From)
 }
 
 // mayDelayTasks reports whether holds and forced paths are among the faults that the system must
@@ -50,7 +66,7 @@ func (w *rewriter) mayDelayTasks() bool {
 // holdAtWait holds one task after another at a wait that was passed shortly before the example's
 // violation. A race may need a round trip or a time-out to pass, so it mixes holds of several lengths.
 func (w *rewriter) holdAtWait() {
-	waits := w.example.waits.Between(w.example.violatedAt-raceLead, w.example.violatedAt)
+	waits := w.example.waits.Between(w.drawRaceWindow())
 	if !w.mayDelayTasks() || len(waits) == 0 {
 		return
 	}
@@ -104,6 +120,36 @@ func (w *rewriter) shortenRaces() {
 
 // quicken applies recurThroughout to one fault.
 func (w *rewriter) quicken() { w.changeOne(w.recurThroughout) }
+
+// aimThroughout makes one of the faults that preceded the example's violation recur at a probe that
+// preceded the fault. It may have interrupted an operation, which it then does each time.
+func (w *rewriter) aimThroughout() {
+	lead := w.drawLead()
+	last := min(w.example.violatedAt, time.Duration(w.spec.Faults.To))
+	for _, i := range w.rng.Perm(len(w.plan.Faults)) {
+		hit, ok := w.example.hitBetween(w.plan.Faults[i], last-lead, last)
+		if ok && w.plan.Faults[i].Kind != nemesis.Buggify && aim.CanVary(w.plan.Faults[i]) {
+			w.change(i, func(f *nemesis.Fault) {
+				*f = w.example.trail.AtProbe(*f, hit.At, w.rng)
+				f.Times = 1 // or its new trigger would keep the late start of the hit
+				w.recurThroughout(f)
+			})
+			return
+		}
+	}
+}
+
+// reactThroughout adds a fault that recurs at a probe which came shortly before the example's violation.
+// Unlike react, it ignores the size of the plan, since later rewrites remove what a failure has not used.
+func (w *rewriter) reactThroughout() {
+	known := spec.PlanLines(w.plan)
+	w.reactAtOneOf(w.example.trail.Rare(w.drawRaceWindow()))
+	w.changeAll(func(f *nemesis.Fault) {
+		if !slices.Contains(known, f.String()) {
+			w.recurThroughout(f)
+		}
+	})
+}
 
 // recurThroughout makes a fault recur from the start of the fault window on, with short pauses.
 func (w *rewriter) recurThroughout(f *nemesis.Fault) {

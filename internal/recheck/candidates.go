@@ -68,7 +68,7 @@ func (s *scenario) Candidates(failing *Trial, fails func(*Trial) bool, b Budget)
 	add(least, small, (*rewriter).aimAll)
 	add(least, small, (*rewriter).lengthen, (*rewriter).hasten, (*rewriter).addClients)
 	add(least, small, (*rewriter).aimAll, (*rewriter).lengthen, (*rewriter).hasten, (*rewriter).repeatAll)
-	for _, length := range leadLengths {
+	for _, length := range least.leads(small.details) {
 		concentrate := func(w *rewriter) { w.concentrateOn(length) }
 		add(least, small, concentrate)
 		add(least, small, concentrate, (*rewriter).hasten, (*rewriter).contend, (*rewriter).forcePaths)

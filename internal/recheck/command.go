@@ -185,7 +185,7 @@ func (c Commands) print(r *Report, siblings int, asJSON bool) error {
 
 // Keep is the subcommand keep. It returns the exit code.
 func (c Commands) Keep(args []string) int {
-	o := c.newOptions("keep", 5*time.Minute)
+	o := c.newOptions("keep", 15*time.Minute)
 	file := o.String("o", "", "the `file` to write (default testdata/NAME-SEED.toml)")
 	err := o.parse(c.Console, keepUsage, args)
 	switch {
@@ -283,6 +283,9 @@ func (c Commands) printKept(stored *Case, k *kept, file string) (exit int) {
 		lines = append(lines, "At this rate, recheck can find the failure but never call it gone. Try a larger -budget.")
 	} else {
 		lines = append(lines, fmt.Sprintf("%d such runs must pass to show that the failure is gone.", needed))
+	}
+	for _, signature := range k.symptoms {
+		lines = append(lines, "The same cause can also end as "+signature)
 	}
 	if k.others > 0 {
 		lines = append(lines, fmt.Sprintf("%d of the seeds had a violation with another signature.", k.others))

@@ -19,6 +19,8 @@ const (
 	// rarerBy is the factor by which an unrelated change may lower the rate. A search that has the time
 	// continues until it has excluded that rate too.
 	rarerBy = 4
+	// maxQuickRuns is about the most runs that a search makes in its default budget.
+	maxQuickRuns = 300
 )
 
 // evidence counts passing runs against a former failure rate.
@@ -29,6 +31,7 @@ type evidence struct {
 	// failed of among comparable runs failed before, and bound is the lower bound on that rate.
 	failed, among int
 	bound         float64
+	needed        int // counted runs for the answer "gone"
 	wanted, limit int // counted runs that end the search, and runs after which it gives up
 
 	runs, counted int
@@ -53,6 +56,7 @@ func newEvidence(o *spec.Origin, isObsolete func(name string) bool) *evidence {
 		e.among = r.Runs
 	}
 	e.bound = lowerBound(e.failed, e.among)
+	e.needed = passesNeeded(e.failed, e.among)
 	e.wanted = passesNeeded(e.failed, rarerBy*e.among)
 	e.limit = patience * max(minRuns, e.wanted*r.Runs/e.among)
 	return e
@@ -107,6 +111,11 @@ func (e *evidence) mayHideFailures() bool {
 	return e.undecided > 0 && chanceOfFewer(e.undecided+1, e.counted+e.undecided, e.bound) > risk
 }
 
+// awaitsFreshSeeds reports whether a quick search could answer "gone", but has not made enough runs for it.
+func (e *evidence) awaitsFreshSeeds() bool {
+	return e.needed <= maxQuickRuns && e.runs < e.needed
+}
+
 // isComplete reports whether more runs are pointless.
 func (e *evidence) isComplete() bool {
 	return e.runs >= e.limit || e.runs >= minRuns && e.counted >= e.wanted && len(e.unreached()) == 0
@@ -114,7 +123,7 @@ func (e *evidence) isComplete() bool {
 
 // conclude fills in the answer of a search without a violation.
 func (e *evidence) conclude(r *Report) {
-	needed := passesNeeded(e.failed, e.among)
+	needed := e.needed
 	r.Reached, r.FormerFailed, r.FormerRuns = e.counted, e.failed, e.among
 	counts := fmt.Sprintf("%d of %d fresh seeds reached the circumstances of the failure, and none failed.\nBefore, %d of %d such runs failed, so the rate was at least %.3g%%.",
 		e.counted, e.runs, e.failed, e.among, math.Floor(1e5*e.bound)/1e3)

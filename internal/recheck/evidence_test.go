@@ -142,3 +142,25 @@ func TestProbesOfOvertimeAreNotRequired(t *testing.T) {
 		}
 	}
 }
+
+func TestFreshSeedsPrecedeGuidedRuns(t *testing.T) {
+	s := &search{Case: &Case{}, evidence: newEvidence(keptFailure(), func(string) bool { return false })}
+	for range s.evidence.needed {
+		if s.isGuided(7) {
+			t.Fatalf("a run is guided after %d of %d fresh seeds", s.evidence.runs, s.evidence.needed)
+		}
+		s.evidence.add(trialOf(run.WordOK, run.WordOK))
+	}
+	if !s.isGuided(7) {
+		t.Error("no run is guided after the fresh seeds")
+	}
+}
+
+func TestModestShare(t *testing.T) {
+	for budget, want := range map[time.Duration]time.Duration{time.Minute: 6 * time.Second, 15 * time.Minute: 40 * time.Second, time.Hour: 2 * time.Minute} {
+		b := Budget{Clock: func() time.Duration { return 0 }, Deadline: budget}
+		if got := b.modestShare(10, 40*time.Second).Deadline; got != want {
+			t.Errorf("the share of %v is %v, want %v", budget, got, want)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package recheck
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
@@ -13,16 +14,19 @@ const (
 	enoughFailures = 20
 	// maxMeasuringRuns limits the measurement of a rare failure.
 	maxMeasuringRuns = 10_000
+	// usualForking and usualShrinking are the times that those phases get from the default budget.
+	usualForking, usualShrinking = 75 * time.Second, 45 * time.Second
 )
 
 // kept is a failure in the form that fails most often.
 type kept struct {
-	example *Trial       // a run of that form with the failure
-	failure *spec.Origin // its signatures and its rate
-	others  int          // measured runs with another violation
+	example  *Trial       // a run of that form with the failure
+	failure  *spec.Origin // its signatures and its rate
+	symptoms []string     // the signatures that forks have added
+	others   int          // measured runs with another violation
 }
 
-// keep finds the failure of a case, tunes it and measures its rate. It returns nil if the failure does not occur.
+// keep finds the failure of a case and its cause, tunes it and measures its rate. It returns nil if the failure does not occur.
 func keep(c *Case, b Budget) (*kept, error) {
 	s, err := newSearch(c, b)
 	if err == nil {
@@ -35,9 +39,16 @@ func keep(c *Case, b Budget) (*kept, error) {
 	if c.Origin != nil {
 		failure = new(*c.Origin)
 	}
+	cause := findCause(s.found, failure, b.modestShare(15, usualForking))
+	failure.Signatures = slices.Concat(failure.Signatures, cause.symptoms)
+	if found, isScenario := s.found.Subject.(*scenario); isScenario {
+		found = new(*found)
+		found.causeLead = cause.lead
+		s.found.Subject = found
+	}
 	fails := func(t *Trial) bool { return t.Result.FailsLike(failure) }
-	forms := s.found.Subject.Candidates(s.found, fails, b.share(15))
-	best := tune(forms, s.found, failure, b.share(60))
+	forms := s.found.Subject.Candidates(s.found, fails, b.modestShare(15, usualShrinking))
+	best := tune(forms, s.found, failure, b.share(70))
 	if slices.ContainsFunc(best.firstFailures, isCausedByCut) {
 		for i, form := range forms {
 			forms[i] = form.(*scenario).stoppedAt(0)
@@ -47,7 +58,7 @@ func keep(c *Case, b Budget) (*kept, error) {
 
 	// The circumstances are fixed before the measurement, which must not select anything.
 	rate := &spec.Rate{EachRun: best.eachRun(), Waived: []string{}}
-	k := &kept{failure: failure}
+	k := &kept{failure: failure, symptoms: cause.symptoms}
 	b.runJobs("measuring the rate", maxMeasuringRuns, func(i int) job {
 		return job{best.subject, measuringSeeds + uint64(i), func(t *Trial, runErr error) bool {
 			err = runErr

@@ -126,8 +126,7 @@ func (s *scenario) refined(rng *rand.Rand, failing *Trial) Subject {
 	if s.wantsNarrowing() {
 		return s.rewritten(rng, failing, (*rewriter).narrow)
 	}
-	lead := leadLengths[rng.IntN(len(leadLengths))]
-	return s.rewritten(rng, failing, func(w *rewriter) { w.keepRecent(lead) })
+	return s.rewritten(rng, failing, func(w *rewriter) { w.keepRecent(w.drawLead()) })
 }
 
 // rewritten returns the scenario after some steps, or nil if it is invalid or unchanged.
@@ -254,15 +253,26 @@ func (w *rewriter) dropIdle() {
 	}
 }
 
-// react adds a fault at one of the example's rare probes, as a search does. It uses only the kinds of
-// faults that the stored run has, since the system need not tolerate others.
+// react adds a fault at one of the example's rare probes, as a search does.
 func (w *rewriter) react() {
-	rare := w.example.trail.Rare(0, w.example.violatedAt)
-	if w.stored.Bounds == nil || len(rare) == 0 || len(w.plan.Faults) >= maxFaults {
+	if len(w.plan.Faults) < maxFaults {
+		w.reactAtOneOf(w.example.trail.Rare(0, w.example.violatedAt))
+	}
+}
+
+// reactAtOneOf adds a fault at the probe of one of the visits, or at a wildcard. It uses only the kinds
+// of faults that the stored run has, since the system need not tolerate others.
+func (w *rewriter) reactAtOneOf(rare []aim.Visit) {
+	if w.stored.Bounds == nil || len(rare) == 0 {
 		return
 	}
 	bounds := w.stored.CompleteBounds(w.stored.Bounds())
 	bounds.To = time.Duration(w.spec.Faults.To)
+	// A reaction may choose any probe of the bounds. Their roles and messages are its targets.
+	bounds.Probes = slices.DeleteFunc(slices.Clone(bounds.Probes), func(p env.Probe) bool {
+		isTarget := strings.HasPrefix(string(p), env.RolePrefix) || strings.HasPrefix(string(p), env.MessagePrefix)
+		return !isTarget && !slices.ContainsFunc(rare, func(v aim.Visit) bool { return v.Probe == p })
+	})
 	for _, f := range w.stored.Plan.Faults {
 		if aim.CanVary(f) {
 			bounds.Families, bounds.Kinds = append(bounds.Families, f.Kind.Family()), append(bounds.Kinds, f.Kind)

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/internal/aim"
 	"simulacrum/nemesis"
+	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/spec"
@@ -40,6 +42,81 @@ func TestConcentrateRepeatsTheLastFaults(t *testing.T) {
 	}
 	if end := 4*time.Second + minWindow; w.until != end || w.spec.Faults.To != spec.Duration(end) {
 		t.Errorf("the faults end at %v and the run at %v, want %v", w.spec.Faults.To, w.until, end)
+	}
+}
+
+// A check can notice the damage long after the fault that caused it.
+func TestRewritesPreferTheTimeOfTheCause(t *testing.T) {
+	w := newTestRewriter(t, true)
+	w.causeLead = 18500 * time.Millisecond
+	nearCause, withFault := 0, 0
+	for range 100 {
+		if from, to := w.drawRaceWindow(); from <= 6*time.Second && to < 20*time.Second {
+			nearCause++
+		}
+		if w.example.violatedAt-w.drawLead() < 6*time.Second {
+			withFault++
+		}
+	}
+	if nearCause < 50 || withFault < 50 {
+		t.Errorf("of 100 draws, %d windows and %d leads have the first fault", nearCause, withFault)
+	}
+}
+
+// withVisit adds to the example a visit of the probe "commits" on n2, shortly before that node's crash.
+func withVisit(w *rewriter) *rewriter {
+	s := sim.New(sim.Config{Seed: 1})
+	defer s.Close()
+	w.example.trail, w.example.waits = aim.Record(s, []env.Probe{"commits"}), aim.RecordWaits(s)
+	p := s.Machine("n2", sim.MachineConfig{}).Start("node")
+	p.Go("worker", func(t env.Task) {
+		if t.Sleep(23990*time.Millisecond) == nil {
+			p.Probe("commits")
+		}
+	})
+	s.RunUntil(sim.Time(w.example.violatedAt))
+	return w
+}
+
+func recursAtVisit(f nemesis.Fault) bool { return f.At.Probe == "commits" && f.Times > 10 }
+
+func TestAimedFaultRecursAtItsProbe(t *testing.T) {
+	w := withVisit(newTestRewriter(t, true))
+	w.plan.Faults[1].Times, w.plan.Faults[1].Every = 20, 150*time.Millisecond
+	w.example.outcome.Faults[1].Fault = w.plan.Faults[1]
+	w.aimThroughout()
+	if crash := w.plan.Faults[1]; !recursAtVisit(crash) || crash.At.After != time.Duration(w.spec.Faults.From) {
+		t.Errorf("the plan is %s", w.plan)
+	}
+}
+
+func TestReactionRecursInALargePlan(t *testing.T) {
+	w := withVisit(newTestRewriter(t, true))
+	w.stored.Scenario.Faults.Probes, w.stored.Probes = true, []env.Probe{"commits", "is never reached"}
+	w.stored.Bounds = func() nemesis.Bounds {
+		nodes := []nemesis.Place{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}
+		return nemesis.Bounds{Hooks: true, Probes: w.stored.Probes, Lease: time.Second, Election: time.Second, Model: nemesis.Model{Topology: nemesis.Topology{Nodes: nodes}}}
+	}
+	w.plan.Faults = slices.Repeat(w.plan.Faults, maxFaults)
+	for range 20 {
+		w.reactThroughout()
+	}
+	if !slices.ContainsFunc(w.plan.Faults, recursAtVisit) || w.plan.Faults[0].Times > 1 || strings.Contains(w.plan.String(), "never") {
+		t.Errorf("the plan is %s", w.plan)
+	}
+}
+
+func TestAmplifiedRunsAreMostlyShorter(t *testing.T) {
+	shorter := 0
+	for seed := range uint64(20) {
+		w := withVisit(newTestRewriter(t, true))
+		w.rng = rand.New(rand.NewPCG(seed, 0))
+		if w.amplify(); w.spec.Duration < w.stored.Scenario.Duration {
+			shorter++
+		}
+	}
+	if shorter < 10 || shorter == 20 {
+		t.Errorf("%d of 20 runs are shorter", shorter)
 	}
 }
 

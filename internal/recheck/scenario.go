@@ -28,6 +28,8 @@ type scenario struct {
 	// until is the time at which runs stop, or 0. The time after the faults is most of a whole run, and
 	// few safety checks need it.
 	until time.Duration
+	// causeLead is how long before the stored violation its cause occurred, or 0 if that is unknown.
+	causeLead time.Duration
 	// isFallback is set for a whole workload that competes with its narrowed forms.
 	isFallback bool
 	// scripts is the folder of its scripts, and scriptsChanged is set if they differ from those that failed.
@@ -43,7 +45,17 @@ type runDetails struct {
 	probes  circumstances
 	// violatedAt is the time of the first violation, or else the end of the run.
 	violatedAt time.Duration
+	// times has the time of each event, if the run has a violation.
+	times []sim.Time
 }
+
+// violationEvent returns the last event at the time of the violation.
+func (d *runDetails) violationEvent() uint64 {
+	after, _ := slices.BinarySearch(d.times, sim.Time(d.violatedAt)+1)
+	return uint64(after - 1)
+}
+
+func (d *runDetails) timeOf(event uint64) time.Duration { return time.Duration(d.times[event]) }
 
 // with returns a changed copy.
 func (s *scenario) with(change func(*spec.Scenario)) *scenario {
@@ -128,6 +140,9 @@ func (s *scenario) observe(r *harness.Run, q run.Request) (*runDetails, *run.Res
 	}
 	result := harness.Summarize(q, d.outcome)
 	d.violatedAt = time.Duration(d.outcome.End)
+	if result.Violated() {
+		d.times = times
+	}
 	for _, check := range checksOf(run.NewOrigin(result, spec.Build{})) {
 		if event := d.outcome.ViolationEvent(check); event+1 < uint64(len(times)) {
 			d.violatedAt = min(d.violatedAt, time.Duration(times[event]))

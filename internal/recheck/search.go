@@ -102,7 +102,8 @@ func (s *search) run(b Budget, limit int) (err error) {
 	return err
 }
 
-// isGuided reports whether a run varies more than the seed. Such runs are no evidence, so a tuned file gets few.
+// isGuided reports whether a run varies more than the seed. Such runs are no evidence, so a tuned file
+// gets few, and none until it has had the fresh seeds that an answer needs.
 func (s *search) isGuided(i int) bool {
 	switch {
 	case s.evidence == nil:
@@ -110,7 +111,7 @@ func (s *search) isGuided(i int) bool {
 	case s.sampled != nil:
 		return i%3 == 0
 	}
-	return i%8 == 7
+	return i%8 == 7 && !s.evidence.awaitsFreshSeeds()
 }
 
 // guided returns a run near the stored one. It has the fresh seed unless it is a fork.

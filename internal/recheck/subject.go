@@ -69,7 +69,7 @@ func (c *Case) fails(t *Trial) bool {
 
 // Budget limits the runs for one case.
 type Budget struct {
-	// Jobs is the number of concurrent runs. Until the deadline, results do not depend on it.
+	// Jobs is the number of concurrent runs. Results depend on it only through the time that runs take.
 	Jobs int
 	// No run starts once Clock has reached Deadline.
 	Clock    func() time.Duration
@@ -99,6 +99,14 @@ func (b Budget) hasTime() bool {
 func (b Budget) share(percent time.Duration) Budget {
 	now := b.Clock()
 	b.Deadline = now + (b.Deadline-now)/100*percent
+	return b
+}
+
+// modestShare is share, but limited to enough, or to a third of that share if this is more. It leaves a
+// large budget to the phases that need it.
+func (b Budget) modestShare(percent, enough time.Duration) Budget {
+	now, whole := b.Clock(), b.share(percent)
+	b.Deadline = min(whole.Deadline, now+max(enough, (whole.Deadline-now)/3))
 	return b
 }
 

@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"simulacrum/simtest/spec"
 )
@@ -14,9 +15,14 @@ const (
 	maxTuningRuns = 10_000
 	// tuningRound is small, because a budget may allow only a hundred runs, and each should learn from the last.
 	tuningRound = 4
-	// Tuning ends early when the best candidate has failed in goodRate of at least goodRuns runs, or
-	// has stayed the best for settledFailures.
-	goodRate, goodRuns, settledFailures = 0.85, 16, 48
+	// Tuning ends early when the best candidate has failed in goodRate of at least goodRuns runs.
+	goodRate, goodRuns = 0.85, 16
+	// quickFailure is the time for each failure with which a candidate is good enough. The answer "gone"
+	// takes five or six times that. The default budget of a recheck then has a margin for the bias of
+	// the selection, and for slower code.
+	quickFailure = 4 * time.Second
+	// Tuning also ends when such a candidate has settledFailures, or trustedFailures after usualTuning.
+	settledFailures, trustedFailures, usualTuning = 48, 8, time.Minute
 	// rareOneIn is the number of runs for each failure from which tuning tries large rewrites.
 	rareOneIn = 8
 	// refineOneIn is the number of runs for each failure from which a candidate is refined.
@@ -27,25 +33,32 @@ const (
 	finalRuns = 200
 	// An estimate starts as if priorRuns like the stored one had passed. That weighs at least minPriorRuns of a candidate's.
 	priorRuns, minPriorRuns = 10, 3
+	// priorViolations is the weight of all runs in the estimate of how many of a candidate's violations
+	// have the signature.
+	priorViolations = 2
+	// drawsPerChoice is the number of likely candidates among which the costs decide.
+	drawsPerChoice = 4
 	// retries is the number of runs that a candidate gets at once when it fails while failures are rare.
 	retries = 3
 	// sampledFailures is the number of failures of the best candidate that keep repeats as whole runs.
 	sampledFailures = 6
-	// The cost of a run is its events, plus setupEvents for its start and its checks, to the power of costExponent.
-	setupEvents, costExponent = 1000, 0.8
+	// The cost of a run is its events, plus setupEvents for its start and its checks.
+	setupEvents = 1000
 )
 
 // candidate is a form of the failing subject, with the runs that it has had.
 type candidate struct {
 	*contrast
 	subject Subject
-	example *Trial // its latest failure, or else the stored one
+	example *Trial // its latest failure, or else one with another signature, or else the stored one
 	// firstFailures has up to sampledFailures of its own.
 	firstFailures []*Trial
 	runs          int
 	events        uint64 // of all runs
 	// passingEvents are those of the runs that passed. A failure often ends the work early, but a recheck pays for whole runs.
 	passingEvents uint64
+	// akin counts the runs that had a violation of the failure's kind, but with another signature.
+	akin int
 	// stray counts the runs with an error, without a result, or with a violation of another kind. They would spoil a recheck.
 	stray int
 }
@@ -55,17 +68,22 @@ type tuner struct {
 	failure    *spec.Origin
 	rng        *rand.Rand
 	candidates []*candidate
-	failed     int
-	planned    uint64
+	// failed and akin are the sums of those counts over all candidates, including the rejected ones.
+	failed, akin int
+	planned      uint64
 	// cost is that of all runs, and firstCost that of the stored one.
 	cost, firstCost float64
 	// due has a candidate for each run that precedes all others.
 	due []*candidate
+	// elapsed returns the time of all runs.
+	elapsed func() time.Duration
 }
 
 // tune returns the best of the subjects and of their rewrites.
 func tune(subjects []Subject, found *Trial, failure *spec.Origin, b Budget) *candidate {
 	x := &tuner{failure: failure, rng: rand.New(rand.NewPCG(found.Result.Seed, tuningSeeds)), firstCost: costOf(found.Result.Events)}
+	start := b.Clock()
+	x.elapsed = func() time.Duration { return b.Clock() - start }
 	for _, s := range subjects {
 		x.candidates = append(x.candidates, x.newCandidate(s, found))
 	}
@@ -110,7 +128,7 @@ func (x *tuner) newCandidate(s Subject, example *Trial) *candidate {
 	return &candidate{contrast: newContrast(x.failure), subject: s, example: example}
 }
 
-// try plans a run of a candidate. A new candidate joins the others if that run fails.
+// try plans a run of a candidate.
 func (x *tuner) try(c *candidate) job {
 	x.planned++
 	return job{c.subject, tuningSeeds + x.planned, func(t *Trial, err error) bool {
@@ -120,30 +138,52 @@ func (x *tuner) try(c *candidate) job {
 			c.events += c.example.Result.Events
 			return true
 		}
-		fails := t.Result.FailsLike(x.failure)
-		x.cost += costOf(t.Result.Events)
-		c.events += t.Result.Events
-		passed := c.passed
-		c.add(t, fails)
-		if c.passed > passed {
-			c.passingEvents += t.Result.Events
-		}
-		if fails {
-			x.failed++
-			c.example = t
-			if c.failed <= sampledFailures {
-				c.firstFailures = append(c.firstFailures, t)
-			}
-			if c.failed == 1 && x.failsRarely() {
-				x.due = append(x.due, slices.Repeat([]*candidate{c}, retries)...)
-			}
-			x.admit(c)
-			x.refine(c, t)
-		} else if t.Result.Internal != "" || t.gaveUp(checksOf(x.failure)) != "" || t.Result.Violated() && t.Result.Outcome != x.failure.Outcome {
-			c.stray++
-		}
+		x.count(c, t)
 		return !x.isDone()
 	}}
+}
+
+// count adds a run to a candidate.
+func (x *tuner) count(c *candidate, t *Trial) {
+	fails := t.Result.FailsLike(x.failure)
+	x.cost += costOf(t.Result.Events)
+	c.events += t.Result.Events
+	passed := c.passed
+	c.add(t, fails)
+	if c.passed > passed {
+		c.passingEvents += t.Result.Events
+	}
+	switch {
+	case fails:
+		x.failed++
+		c.example = t
+		if c.failed <= sampledFailures {
+			c.firstFailures = append(c.firstFailures, t)
+		}
+		x.pursue(c, t)
+	case t.Result.Internal != "" || t.gaveUp(checksOf(x.failure)) != "" || t.Result.Violated() && t.Result.Outcome != x.failure.Outcome:
+		c.stray++
+	case t.Result.Violated():
+		// One bug often has several symptoms, and the stored one may be the rarest.
+		x.akin++
+		c.akin++
+		if c.failed == 0 {
+			c.example = t
+		}
+		// The runs that follow from a frequent second bug would leave no time for rewrites.
+		if x.failsRarely() && x.planned >= rareOneIn*uint64(x.akin-1) {
+			x.pursue(c, t)
+		}
+	}
+}
+
+// pursue lets a candidate join the others after a violation, and schedules the runs that follow from it.
+func (x *tuner) pursue(c *candidate, t *Trial) {
+	if c.failed+c.akin == 1 && x.failsRarely() {
+		x.schedule(c)
+	}
+	x.admit(c)
+	x.refine(c, t)
 }
 
 // refine schedules runs of a candidate that has only what a failure has used. Each failure thus removes
@@ -154,8 +194,17 @@ func (x *tuner) refine(c *candidate, failing *Trial) {
 		return
 	}
 	if refined := s.refined(x.rng, failing); refined != nil {
-		x.due = append(x.due, slices.Repeat([]*candidate{x.newCandidate(refined, failing)}, retries)...)
+		x.schedule(x.newCandidate(refined, failing))
 	}
+}
+
+// schedule makes the next runs those of a candidate: retries, or one if it costs twice the stored run.
+func (x *tuner) schedule(c *candidate) {
+	n := retries
+	if c.cost() >= 2*x.firstCost {
+		n = 1
+	}
+	x.due = append(x.due, slices.Repeat([]*candidate{c}, n)...)
 }
 
 func (x *tuner) admit(c *candidate) {
@@ -163,7 +212,7 @@ func (x *tuner) admit(c *candidate) {
 		return
 	}
 	if len(x.candidates) >= maxCandidates {
-		slices.SortStableFunc(x.candidates, func(a, b *candidate) int { return cmp.Compare(x.score(b, -1), x.score(a, -1)) })
+		slices.SortStableFunc(x.candidates, func(a, b *candidate) int { return cmp.Compare(x.promise(b, -1), x.promise(a, -1)) })
 		x.candidates = x.candidates[:maxCandidates-1]
 	}
 	x.candidates = append(x.candidates, c)
@@ -180,17 +229,30 @@ func (c *candidate) cost() float64 {
 	return costOf(events)
 }
 
-// costOf counts a run's events less than its rate, because a high rate also leaves a margin for changes
-// of the code.
-func costOf(events uint64) float64 { return math.Pow(float64(events+setupEvents), costExponent) }
+func costOf(events uint64) float64 { return float64(events + setupEvents) }
 
 // score returns a candidate's failures for each unit of cost, the given number of standard deviations above
-// the estimate. The estimate starts at that of all runs so far. A shorter run thus gains nothing until it fails.
+// the estimate.
 func (x *tuner) score(c *candidate, deviations float64) float64 {
+	return x.estimate(c, c.failed, x.failed, deviations)
+}
+
+// promise is like score, but also learns from other signatures. It is the rate of all violations of the
+// failure's kind, times the share of those with the signature. It only directs the search, since a
+// candidate that also finds another bug would spoil a recheck.
+func (x *tuner) promise(c *candidate, deviations float64) float64 {
+	pooledShare := float64(x.failed+1) / float64(x.failed+x.akin+1)
+	share := (float64(c.failed) + priorViolations*pooledShare) / float64(c.failed+c.akin+priorViolations)
+	return share * x.estimate(c, c.failed+c.akin, x.failed+x.akin, deviations)
+}
+
+// estimate returns the violations of a candidate for each unit of cost, from its own count and that of all
+// candidates. It starts at the rate of all runs so far, so a shorter run gains nothing until it fails.
+func (x *tuner) estimate(c *candidate, own, all int, deviations float64) float64 {
 	cost := c.cost()
-	priorCost := (x.cost + priorRuns*x.firstCost) / float64(x.failed+1)
+	priorCost := (x.cost + priorRuns*x.firstCost) / float64(all+1)
 	weight := float64(c.runs) + max(minPriorRuns, priorCost/cost)
-	mean := float64(c.failed+1) / weight
+	mean := float64(own+1) / weight
 	// Without a failure the deviation almost equals the mean. Their difference would favour expensive candidates.
 	rate := min(1, mean*math.Exp(deviations*math.Sqrt((1-mean)/mean/(weight+1))))
 	if s, ok := c.subject.(*scenario); ok && s.isFallback {
@@ -201,11 +263,28 @@ func (x *tuner) score(c *candidate, deviations float64) float64 {
 	return rate / cost / size * float64(c.failed+1) / float64(c.failed+1+4*c.stray)
 }
 
-// draw returns a candidate with the probability that it is the best (Thompson sampling).
+// draw returns a candidate such that its share of the time, and not of the runs, is the probability that
+// it is the best. A few expensive candidates would otherwise use most of the budget.
 func (x *tuner) draw() *candidate {
+	drawn, weights := make([]*candidate, drawsPerChoice), 0.0
+	for i := range drawn {
+		drawn[i] = x.drawBest()
+		weights += 1 / drawn[i].cost()
+	}
+	rest := weights * x.rng.Float64()
+	for _, c := range drawn[1:] {
+		if rest -= 1 / c.cost(); rest < 0 {
+			return c
+		}
+	}
+	return drawn[0]
+}
+
+// drawBest returns a candidate with the probability that it is the best (Thompson sampling).
+func (x *tuner) drawBest() *candidate {
 	scores := make([]float64, len(x.candidates))
 	for i, c := range x.candidates {
-		scores[i] = x.score(c, x.rng.NormFloat64())
+		scores[i] = x.promise(c, x.rng.NormFloat64())
 	}
 	return x.candidates[slices.Index(scores, slices.Max(scores))]
 }
@@ -214,7 +293,18 @@ func (x *tuner) best() *candidate {
 	return slices.MaxFunc(x.candidates, func(a, b *candidate) int { return cmp.Compare(x.score(a, -1), x.score(b, -1)) })
 }
 
+// isDone reports whether more tuning would gain little. A candidate that is too slow for a recheck gets
+// the whole budget, unless nearly all its runs fail.
 func (x *tuner) isDone() bool {
 	c := x.best()
-	return c.failed >= settledFailures || c.runs >= goodRuns && float64(c.failed) >= goodRate*float64(c.runs)
+	if c.runs >= goodRuns && float64(c.failed) >= goodRate*float64(c.runs) {
+		return true
+	}
+	if c.failed < trustedFailures {
+		return false
+	}
+	elapsed := x.elapsed()
+	perRun := float64(elapsed) * c.cost() / x.cost
+	isQuick := perRun*float64(c.runs) <= float64(quickFailure)*float64(c.failed)
+	return isQuick && (c.failed >= settledFailures || elapsed >= usualTuning)
 }

@@ -9,18 +9,23 @@ import (
 	"simulacrum/simtest/spec"
 )
 
-// form is a subject that fails on one seed in oneIn.
+// form is a subject that fails on one seed in oneIn. Of the other seeds, one in akinOneIn has a violation with
+// another signature, unless that is 0.
 type form struct {
 	Subject
-	oneIn   uint64
-	rewrite func(rng *rand.Rand, maxSteps int) Subject
+	oneIn, akinOneIn uint64
+	runs             int
+	rewrite          func(rng *rand.Rand, maxSteps int) Subject
 }
 
 func (f *form) Run(seed uint64) (*Trial, error) {
 	t := trialOf(run.WordOK, run.WordOK)
-	if rand.New(rand.NewPCG(seed, 0)).Uint64N(f.oneIn) == 0 {
+	if rng := rand.New(rand.NewPCG(seed, 0)); rng.Uint64N(f.oneIn) == 0 {
 		t = trialOf(run.WordViolation, run.WordOK)
+	} else if f.akinOneIn > 0 && rng.Uint64N(f.akinOneIn) == 0 {
+		t = trialOf(run.WordOK, run.WordViolation)
 	}
+	f.runs++
 	t.Subject, t.Result.Events = f, 100_000
 	return t, nil
 }
@@ -34,11 +39,26 @@ func tuneForm(seed uint64, runs time.Duration, f *form) Subject {
 	found := trialOf(run.WordViolation, run.WordOK)
 	found.Result.Seed, found.Result.Events = seed, 100_000
 	var now time.Duration
-	b := Budget{Jobs: 1, Deadline: runs * time.Second, Clock: func() time.Duration {
-		now += time.Second
-		return now
-	}}
-	return tune([]Subject{f}, found, run.NewOrigin(found.Result, spec.Build{}), b).subject
+	b := Budget{Jobs: 1, Deadline: runs * time.Second, Clock: func() time.Duration { return now }}
+	return tune([]Subject{timed{f, &now}}, found, run.NewOrigin(found.Result, spec.Build{}), b).subject.(timed).Subject
+}
+
+// timed is a subject whose runs, and those of its rewrites, each advance a clock by a second.
+type timed struct {
+	Subject
+	now *time.Duration
+}
+
+func (s timed) Run(seed uint64) (*Trial, error) {
+	*s.now += time.Second
+	return s.Subject.Run(seed)
+}
+
+func (s timed) Rewrite(rng *rand.Rand, example *Trial, maxSteps int) Subject {
+	if child := s.Subject.Rewrite(rng, example, maxSteps); child != nil {
+		return timed{child, s.now}
+	}
+	return nil
 }
 
 // A rare failure is as unlikely in many short runs as in one long run.
@@ -82,5 +102,79 @@ func TestCheapestCandidateIsBestWithoutFailures(t *testing.T) {
 	}
 	if x.best() != x.candidates[1] {
 		t.Error("the expensive candidate is the best")
+	}
+}
+
+func TestOnlySlowFormsGetTheWholeBudget(t *testing.T) {
+	quick, slow := &form{oneIn: 2, rewrite: noRewrite}, &form{oneIn: 8, rewrite: noRewrite}
+	tuneForm(1, 800, quick)
+	tuneForm(1, 800, slow)
+	if quick.runs != int(usualTuning/time.Second) || slow.runs != 800 {
+		t.Errorf("the quick form had %d runs, and the slow one %d", quick.runs, slow.runs)
+	}
+}
+
+// successesAmong returns how many of 20 searches end with the good form. One rewrite in 30 gives that, and
+// the others give the bad one.
+func successesAmong(good, bad form) (n int) {
+	good.rewrite, bad.rewrite = noRewrite, noRewrite
+	for seed := range uint64(20) {
+		rare := &form{oneIn: 200, rewrite: func(rng *rand.Rand, _ int) Subject {
+			if rng.IntN(30) == 0 {
+				return new(good)
+			}
+			return new(bad)
+		}}
+		if tuneForm(seed, 600, rare).(*form).oneIn == good.oneIn {
+			n++
+		}
+	}
+	return n
+}
+
+func TestOtherSignaturesGuideTuning(t *testing.T) {
+	if n := successesAmong(form{oneIn: 15, akinOneIn: 2}, form{oneIn: 400}); n < 16 {
+		t.Errorf("%d of 20 searches found the frequent form", n)
+	}
+}
+
+func TestAnotherBugDoesNotWinTuning(t *testing.T) {
+	x := &tuner{failure: keptFailure(), firstCost: costOf(100_000), failed: 9, akin: 40}
+	for _, violations := range [][2]int{{4, 40}, {5, 0}} {
+		c := x.newCandidate(nil, &Trial{Result: &run.Result{Events: 100_000}})
+		c.runs, c.events, c.failed, c.akin = 50, 50*100_000, violations[0], violations[1]
+		x.candidates = append(x.candidates, c)
+		x.cost += 50 * c.cost()
+	}
+	if x.best() != x.candidates[1] {
+		t.Error("the candidate that finds another bug is the best")
+	}
+}
+
+func TestExpensiveCandidatesGetFewerRuns(t *testing.T) {
+	x := &tuner{failure: keptFailure(), firstCost: costOf(100_000), rng: rand.New(rand.NewPCG(1, 0))}
+	for _, events := range []uint64{100_000, 10_000} {
+		x.candidates = append(x.candidates, x.newCandidate(nil, &Trial{Result: &run.Result{Events: events}}))
+	}
+	expensive := 0
+	for range 1000 {
+		if x.draw() == x.candidates[0] {
+			expensive++
+		}
+	}
+	if expensive > 250 {
+		t.Errorf("the expensive candidate has %d of 1000 runs", expensive)
+	}
+}
+
+func TestFrequentOtherViolationsLeaveTimeForRewrites(t *testing.T) {
+	rewrites := 0
+	f := &form{oneIn: 1000, akinOneIn: 1}
+	f.rewrite = func(*rand.Rand, int) Subject {
+		rewrites++
+		return new(*f)
+	}
+	if tuneForm(1, 400, f); rewrites < 200 {
+		t.Errorf("%d of 400 runs were rewrites", rewrites)
 	}
 }

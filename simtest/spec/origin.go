@@ -20,6 +20,7 @@ type Origin struct {
 	Check  string `toml:"check,omitempty" json:"check,omitempty"`
 	Reason string `toml:"reason,omitempty" json:"reason,omitempty"`
 	// Signatures describe the violations that account for the outcome, without what varies between runs.
+	// A kept file may add other violations with the same cause.
 	Signatures []string `toml:"signatures,omitempty" json:"signatures,omitempty"`
 	Trace      string   `toml:"trace" json:"trace"`
 	// Flags are those of the command that changed the run, such as "-fork=100:2".

@@ -1,0 +1,162 @@
+package recheck
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"simulacrum/checker/report"
+	"simulacrum/internal/decisive"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
+)
+
+const (
+	// futuresPerPoint is the number of forks at an event. The one that is searched for symptoms gets moreFutures.
+	futuresPerPoint, moreFutures = 4, 24
+	// futureSlack is how much later than the failing run a future may have its violation.
+	futureSlack = 10 * time.Second
+	// minControls and maxControls limit the forks at the first event with which a symptom is compared. With
+	// fewer, a second bug could be absent from them and yet latent in the failing run more than once in 100.
+	minControls, maxControls = 36, 72
+	// stageLead is how long before the cause of a failure the faults may have prepared it.
+	stageLead = time.Second
+)
+
+// cause is what the forks of a failing run show.
+type cause struct {
+	// lead is how long before the violation it was still unlikely, or 0 if that is unknown.
+	lead time.Duration
+	// symptoms are the other signatures with which the same cause can end a run.
+	symptoms []string
+}
+
+// forker runs other futures of a failing trial.
+type forker struct {
+	failing *Trial
+	failure *spec.Origin
+	budget  Budget
+	forks   uint64
+	// futures has the results at each event.
+	futures map[uint64]*futures
+}
+
+// futures are the forks at one event.
+type futures struct {
+	report.CurvePoint
+	// others counts the signatures of the futures that have only another violation.
+	others map[string]int
+}
+
+// isDoomed reports whether at least three quarters of the futures have a violation.
+func (f *futures) isDoomed() bool {
+	return f.Event > 1 && f.Total >= futuresPerPoint && 4*(f.Failed+f.Other) >= 3*f.Total
+}
+
+// findCause forks the failing run of a scenario, as -explain does. It skips a workload of separate cases,
+// which is narrowed to the failing one instead.
+func findCause(failing *Trial, failure *spec.Origin, b Budget) (c cause) {
+	s, isScenario := failing.Subject.(*scenario)
+	if !isScenario || failing.details == nil || !b.hasTime() || failing.details.narrow(s.spec.Clone(), 0) {
+		return c
+	}
+	failing = cutShort(failing, func(t *Trial) bool { return t.Result.FailsLike(failure) })
+	last := failing.details.violationEvent()
+	if last <= 1 {
+		return c
+	}
+	f := &forker{failing: failing, failure: failure, budget: b.share(40), futures: map[uint64]*futures{}}
+	search := &decisive.Search{WrongAt: last, Last: last, Exact: true, Measure: func(event uint64) report.CurvePoint {
+		return f.fork(event, futuresPerPoint).CurvePoint
+	}}
+	if w, found := search.Run(); found && w.From > 1 {
+		c.lead = failing.details.violatedAt - failing.details.timeOf(w.From)
+		f.budget = b // the lead is a hint, but half a comparison of symptoms is of no use
+		c.symptoms = f.symptoms()
+	}
+	return c
+}
+
+// fork adds n futures at an event, or fewer if the time ends.
+func (f *forker) fork(event uint64, n int) *futures {
+	if f.futures[event] == nil {
+		f.futures[event] = &futures{CurvePoint: report.CurvePoint{Event: event}, others: map[string]int{}}
+	}
+	at, d := f.futures[event], f.failing.details
+	f.budget.runJobs("looking for the cause", n, func(int) job {
+		f.forks++
+		future := f.failing.Subject.(*scenario).with(func(sc *spec.Scenario) {
+			sc.Faults.AddFork(spec.Fork{At: d.timeOf(event), Seed: f.forks})
+		})
+		return job{future, f.failing.Result.Seed, func(t *Trial, err error) bool {
+			at.Total++
+			switch {
+			case err != nil || t.details == nil || t.Result.Outcome != f.failing.Result.Outcome || t.details.violatedAt > d.violatedAt+futureSlack:
+			case t.Result.FailsLike(f.failure):
+				at.Failed++
+			case !isCausedByCut(t):
+				at.Other++
+				for _, signature := range run.NewOrigin(t.Result, spec.Build{}).Signatures {
+					at.others[signature]++
+				}
+			}
+			return true
+		}}
+	})
+	return at
+}
+
+// symptoms returns the signatures that replace the failure's in the futures of a doomed run. A second bug
+// would be as frequent in the forks at the first event. A signature therefore counts only if so many of
+// those lack it that Fisher's exact test excludes an equal rate.
+func (f *forker) symptoms() (signatures []string) {
+	// The earliest futures differ the most.
+	events := slices.DeleteFunc(slices.Sorted(maps.Keys(f.futures)), func(event uint64) bool { return !f.futures[event].isDoomed() })
+	if !slices.ContainsFunc(events, func(event uint64) bool { return f.futures[event].Other > 0 }) {
+		return nil
+	}
+	doomed, controls := f.fork(events[0], moreFutures), f.futures[1]
+	if !doomed.isDoomed() || doomed.Failed == 0 {
+		return nil
+	}
+	for _, signature := range slices.Sorted(maps.Keys(doomed.others)) {
+		needed := max(minControls, passesNeeded(doomed.others[signature], doomed.Total))
+		if needed > maxControls || controls.others[signature] > 0 {
+			continue
+		}
+		f.fork(1, needed-controls.Total)
+		if controls.Total >= needed && controls.others[signature] == 0 {
+			signatures = append(signatures, signature)
+		}
+	}
+	return signatures
+}
+
+// leads returns times before the last fault of an example that may contain the faults which it needed.
+func (s *scenario) leads(example *runDetails) []time.Duration {
+	if s.causeLead == 0 {
+		return leadLengths
+	}
+	afterFaults := max(0, example.violatedAt-time.Duration(s.spec.Faults.To))
+	return append([]time.Duration{max(0, s.causeLead-afterFaults) + stageLead}, leadLengths...)
+}
+
+// drawLead returns one of the leads, and prefers that of the cause.
+func (w *rewriter) drawLead() time.Duration {
+	leads := w.leads(w.example)
+	if w.causeLead > 0 && w.rng.IntN(2) == 0 {
+		return leads[0]
+	}
+	return leads[w.rng.IntN(len(leads))]
+}
+
+// drawRaceWindow returns a time in which the race of the example may have happened. If a check noticed
+// it late, it is near the start of the cause's lead.
+func (w *rewriter) drawRaceWindow() (from, to time.Duration) {
+	end := w.example.violatedAt
+	if w.causeLead == 0 || w.rng.IntN(4) == 0 {
+		return end - raceLead, end
+	}
+	from = max(0, end-w.causeLead)
+	return from, min(end, from+max(raceLead, w.causeLead/2))
+}
