@@ -98,6 +98,10 @@ func tune(subjects []Subject, found *Trial, failure *spec.Origin, b Budget) *can
 
 // explore plans a run of a known candidate, or of a rewrite of one.
 func (x *tuner) explore(i int) job {
+	// Among many equal candidates none would get enough runs to end the tuning.
+	if best := x.best(); i%4 != 0 && x.elapsed() >= usualTuning && x.isQuick(best) {
+		return x.try(best)
+	}
 	if len(x.due) > 0 {
 		next := x.due[0]
 		x.due = x.due[1:]
@@ -300,11 +304,14 @@ func (x *tuner) isDone() bool {
 	if c.runs >= goodRuns && float64(c.failed) >= goodRate*float64(c.runs) {
 		return true
 	}
-	if c.failed < trustedFailures {
+	return x.isQuick(c) && (c.failed >= settledFailures || c.failed >= trustedFailures && x.elapsed() >= usualTuning)
+}
+
+// isQuick reports whether a candidate has so far needed at most quickFailure for each failure.
+func (x *tuner) isQuick(c *candidate) bool {
+	if c.failed == 0 {
 		return false
 	}
-	elapsed := x.elapsed()
-	perRun := float64(elapsed) * c.cost() / x.cost
-	isQuick := perRun*float64(c.runs) <= float64(quickFailure)*float64(c.failed)
-	return isQuick && (c.failed >= settledFailures || elapsed >= usualTuning)
+	perRun := float64(x.elapsed()) * c.cost() / x.cost
+	return perRun*float64(c.runs) <= float64(quickFailure)*float64(c.failed)
 }

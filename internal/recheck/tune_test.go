@@ -114,6 +114,25 @@ func TestOnlySlowFormsGetTheWholeBudget(t *testing.T) {
 	}
 }
 
+func TestEqualCandidatesDoNotProlongTuning(t *testing.T) {
+	runs := 0
+	for seed := range uint64(10) {
+		var all []*form
+		var rewrite func(*rand.Rand, int) Subject
+		rewrite = func(*rand.Rand, int) Subject {
+			all = append(all, &form{oneIn: 3, rewrite: rewrite})
+			return all[len(all)-1]
+		}
+		tuneForm(seed, 800, rewrite(nil, 0).(*form))
+		for _, f := range all {
+			runs += f.runs
+		}
+	}
+	if runs > 1200 {
+		t.Errorf("ten searches have made %d runs", runs)
+	}
+}
+
 // successesAmong returns how many of 20 searches end with the good form. One rewrite in 30 gives that, and
 // the others give the bad one.
 func successesAmong(good, bad form) (n int) {
