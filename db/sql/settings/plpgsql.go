@@ -21,7 +21,7 @@ var plpgsqlChecks = map[string]applyFunc{
 // databases that have stored one as their default.
 func (s *Session) warnIfInvalid(v *variable, text string) {
 	if _, err := plpgsqlChecks[v.name](s, text); err != nil {
-		s.Send(sqlstate.New(sqlstate.InvalidParameterValue, "invalid value for parameter %q: %q", v.name, text).WithHint("%v", err))
+		s.Send(sqlstate.As(v.explain(err, text)))
 	}
 }
 
