@@ -142,7 +142,7 @@ var table = [numExcuses]entry{
 	MovedRow: {
 		name: "moved row", codes: []string{"40001"},
 		reason: "as in PostgreSQL, a statement at READ COMMITTED cannot follow a row to another partition",
-		needs:  "an error that says so, and another session's statement in the same database during the transaction",
+		needs:  "an error that says so, and another session's write or routine in the same database during the transaction",
 		explains: func(_ *evidence, c Claim) bool {
 			return c.BesideUpdate && strings.Contains(c.Message, "moved to another partition")
 		},

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"simulacrum/db/sql/tree"
 	"simulacrum/internal/excuse"
 	"simulacrum/workloads/internal/sqlgen/corpus"
 )
@@ -30,6 +31,18 @@ func (e *Episode) claim(u *unit, began int64) excuse.Claim {
 	return c
 }
 
+// mayUpdate reports whether a statement may update a row. A write can do that through a trigger or a foreign
+// key, and a query through a routine that an earlier statement has created.
+func mayUpdate(s *corpus.Statement, earlier []*corpus.Statement) bool {
+	if s.IsQuery() {
+		return slices.ContainsFunc(earlier, func(other *corpus.Statement) bool {
+			_, isRoutine := other.Tree.(*tree.CreateRoutine)
+			return isRoutine
+		})
+	}
+	return !s.ControlsTransaction()
+}
+
 // contend runs one of the pending units, if there is any.
 func (c *client) contend() {
 	if len(c.pending) == 0 || c.auditor != "" {
@@ -50,7 +63,7 @@ func (c *client) contend() {
 		e.sent = append(e.sent, statement)
 		u.signals = u.signals || statement.Signals()
 		u.changesSchema = u.changesSchema || statement.MayChangeSchema()
-		u.updates = u.updates || !statement.ControlsTransaction() // a trigger, routine or foreign key can do it too
+		u.updates = u.updates || mayUpdate(statement, e.sent)
 		step := c.sendClaiming(s, statement, func() excuse.Claim {
 			claim := e.claim(u, began)
 			claim.ReadCommitted = c.honorsLevels && statements[0].Mentions("committed")

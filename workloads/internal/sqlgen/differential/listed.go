@@ -34,6 +34,7 @@ type entry struct {
 	AnyCase         bool `toml:"any-case"`
 	AnyRows         bool `toml:"any-rows"`
 	LastDigits      bool `toml:"last-digits"`
+	NewName         bool `toml:"new-name"`
 	Tested          bool
 	Misordered      comparer
 }
@@ -95,6 +96,9 @@ func (e *entry) matches(d *Difference) bool {
 		return false
 	}
 	if e.Misordered != "" && !d.comparesMisordered(e.Misordered) {
+		return false
+	}
+	if e.NewName && slices.ContainsFunc(d.Related, func(s *corpus.Statement) bool { return s.Defines() == d.Defines() }) {
 		return false
 	}
 	for _, used := range e.Uses {

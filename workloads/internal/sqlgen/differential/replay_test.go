@@ -76,6 +76,8 @@ func testWrongResponses(t *testing.T, ref *differential.Reference) {
 		{"missed constraint", []string{"BEGIN", "UPDATE t SET k = 1 WHERE k = 2"}, succeed},
 		{"missed overflow", []string{"UPDATE t SET k = k + 2147483647"}, succeed},
 		{"missed privilege", []string{"CREATE ROLE ann", "SET ROLE ann", "TABLE t"}, succeed},
+		{"second index with one name", []string{"CREATE INDEX i ON t (v)", "CREATE INDEX CONCURRENTLY i ON t (k)"}, succeed},
+		{"other number in a group", []string{"SELECT '1.50'::jsonb FROM t GROUP BY 1"}, func(r *wire.Response) { r.Rows[0][0] = []byte("1.51") }},
 		{"invented conflict", []string{"INSERT INTO t VALUES (3)"}, func(r *wire.Response) { r.Code = "23505" }},
 		{"internal error", []string{"EXPLAIN TABLE t"}, func(r *wire.Response) { r.Code = "XX000" }},
 	} {

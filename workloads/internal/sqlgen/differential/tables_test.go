@@ -57,6 +57,13 @@ func TestClaimNeedsOverlap(t *testing.T) {
 	}
 }
 
+func TestOnlyRoutinesLetAQueryUpdate(t *testing.T) {
+	query, routine := corpus.Parse("TABLE v"), corpus.Parse("CREATE FUNCTION f() RETURNS int LANGUAGE sql AS 'UPDATE t SET k = 1 RETURNING k'")
+	if mayUpdate(query, nil) || !mayUpdate(query, []*corpus.Statement{routine}) || !mayUpdate(corpus.Parse("DELETE FROM t"), nil) {
+		t.Error("want an update from a write, and from a query only after CREATE FUNCTION")
+	}
+}
+
 // TestTypesHaveValues fails for a new type whose functions the corpus cannot call.
 func TestTypesHaveValues(t *testing.T) {
 	c, err := LoadCorpus()
