@@ -55,7 +55,8 @@ func (w *Watcher) compareRange(desc *kv.RangeDescriptor) (entries int64) {
 			w.sums++
 			if all[i].sum != all[j].sum {
 				w.foundToDiffer()
-				w.problem("r%d: %s and %s differ at applied index %d: %s", desc.RangeID, all[i].who, all[j].who, all[i].index,
+				// The first line becomes the signature, and one bug can leave many kinds of differences.
+				w.problem("r%d: %s and %s differ at applied index %d\n%s", desc.RangeID, all[i].who, all[j].who, all[i].index,
 					w.difference(desc.RangeID, all[i].who, all[j].who))
 			}
 		}

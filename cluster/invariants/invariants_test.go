@@ -84,6 +84,9 @@ func TestStrayByteIsFound(t *testing.T) {
 	strayByte(c)
 	w.CompareReplicas()
 	wantProblem(t, w, "differ at applied index")
+	if v := w.Verdicts()[0]; strings.Contains(v.Summary, "holds") || !strings.Contains(v.Details[len(v.Details)-1], "holds") {
+		t.Errorf("the summary is %q, and the details are %q; want the difference only in the details", v.Summary, v.Details)
+	}
 }
 
 // So it is by the database itself, and that ends the run.
