@@ -82,11 +82,11 @@ func (m *model) check(horizon hlc.Timestamp) error {
 	})
 	for _, check := range []func(*attempt) error{m.checkOutcome, m.checkReads} {
 		for _, a := range due {
-			switch err := check(a); {
-			case errors.As(err, new(responseError)):
-				// The first line becomes the signature. One bug reaches all kinds of attempts and requests.
-				return fmt.Errorf("a response does not follow from the committed versions\n%s: %w", a, err)
-			case err != nil:
+			err := check(a)
+			if contradicted, ok := errors.AsType[replayError](err); ok {
+				return fmt.Errorf("%s\n%s: %w", contradicted.kind, a, err)
+			}
+			if err != nil {
 				return fmt.Errorf("%s: %w", a, err)
 			}
 		}

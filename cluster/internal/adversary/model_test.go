@@ -48,14 +48,14 @@ func TestModelFindsViolations(t *testing.T) {
 		{"missed refresh", "want 3", func(e *example) { e.put("c", 3, 25) }},
 		{"missing row", "want 1", func(e *example) { e.scan.Rows = nil }},
 		{"repeated row", "out of order", func(e *example) { e.scan.Rows = append(e.scan.Rows, e.scan.Rows...) }},
-		{"short scan", "stopped after 1", func(e *example) { e.scan.Resume = keys.Span{Key: clientKey("b"), EndKey: keySpan().EndKey} }},
+		{"short scan", outOfBounds, func(e *example) { e.scan.Resume = keys.Span{Key: clientKey("b"), EndKey: keySpan().EndKey} }},
 		{"definite error", "saw it fail", func(e *example) { e.writer.outcome = uncommitted }},
 		{"earlier epoch", "no committed attempt", func(e *example) { e.writer.outcome = restarted }},
 		{"rolled-back write", "no committed attempt", func(e *example) { e.writer.batches[0].undoneAt = 1 }},
 		{"lost write", "no version", func(e *example) { delete(e.versions, string(clientKey("b"))) }},
 		{"deadline", "deadline", func(e *example) { e.reader.deadline = at(30) }},
-		{"stale read", "acknowledged before", func(e *example) { e.put("c", 3, 40).acknowledged, e.reader.began = 1, 2 }},
-		{"lost lock", "in spite of its lock", func(e *example) {
+		{"stale read", "acknowledged write (event 1)\n", func(e *example) { e.put("c", 3, 40).acknowledged, e.reader.began = 1, 2 }},
+		{"lost lock", lostLock, func(e *example) {
 			e.put("a", 3, 25)
 			e.reader.txn.Isolation = kv.ReadCommitted
 			e.reader.batches[0].requests[0].(*kv.ScanRequest).Locking = kv.Locking{Lock: kv.LockShared, Durability: kv.Replicated}

@@ -30,14 +30,24 @@ type write struct {
 	batch int
 }
 
-// responseError describes the first response that a replay contradicts.
-type responseError string
+// The kinds of violations. Each becomes a signature, and so omits the attempt and the request, of which
+// one bug reaches many.
+const (
+	wrongData   = "a response does not follow from the committed versions"
+	staleRead   = "a read has missed an acknowledged write"
+	lostLock    = "a locked key was written"
+	outOfBounds = "a response does not keep to the bounds of its request"
+)
 
-func (e responseError) Error() string { return string(e) }
+// replayError describes the first response that a replay contradicts.
+type replayError struct{ kind, details string }
 
-func (r *replay) fail(format string, args ...any) {
+func (e replayError) Error() string { return e.details }
+
+// fail records a violation, unless there is one.
+func (r *replay) fail(kind, format string, args ...any) {
 	if r.err == nil {
-		r.err = responseError(fmt.Sprintf("%s, in batch %d: %s", fmt.Sprintf(format, args...), r.index, r.batches[r.index]))
+		r.err = replayError{kind, fmt.Sprintf("%s, in batch %d: %s", fmt.Sprintf(format, args...), r.index, r.batches[r.index])}
 	}
 }
 
@@ -83,7 +93,7 @@ func (r *replay) read(k keys.Key, batches int) int64 {
 	for _, v := range above {
 		// Weak snapshots include only the commits that were published to the timestamp oracle.
 		if w := v.source; w != nil && w.acknowledged != 0 && w.acknowledged < r.began && (!r.txn.Isolation.Weak() || w.txn.MixedLevels) {
-			r.fail("it missed the version of %s at %s, which was acknowledged before it began (event %d)", k, v.ts, w.acknowledged)
+			r.fail(fmt.Sprintf("%s (event %d)", staleRead, w.acknowledged), "it missed the version of %s at %s, which was acknowledged before it began", k, v.ts)
 		}
 	}
 	for _, v := range slices.Backward(below) {
@@ -142,7 +152,7 @@ func (r *replay) writePoint(b *batch, q kv.Request, response kv.Response) {
 		agrees = response == nil || response.(*kv.DeleteResponse).Existed == (old != 0 && !q.Blind)
 	}
 	if !agrees && r.atCommit && (b.undoneAt == 0 || !r.txn.MixedLevels) { // with MixedLevels, a rollback releases the key
-		r.fail("%s returned %+v although the value was %d", formatRequest(q), response, old)
+		r.fail(wrongData, "%s returned %+v although the value was %d", formatRequest(q), response, old)
 	}
 	r.write(b, k, value)
 }
@@ -165,7 +175,7 @@ func (r *replay) write(b *batch, k keys.Key, value int64) {
 // checkLockHeld checks that no other transaction has written a key between a batch that locked it and the commit.
 func (r *replay) checkLockHeld(b *batch, k keys.Key) {
 	if _, above := r.splitAt(k, r.ts); r.atCommit && b.undoneAt == 0 && len(above) > 0 && above[0].ts.LessEq(r.commitTS) && !r.wrote(above[0]) {
-		r.fail("%s was written at %s in spite of its lock", k, above[0].ts)
+		r.fail(lostLock, "%s was written at %s in spite of its lock", k, above[0].ts)
 	}
 }
 
@@ -177,7 +187,7 @@ func (r *replay) covered(q kv.Request, response kv.Response) (all []keys.Key) {
 	}
 	span, reverse := q.Span(), q.Method() == kv.ReverseScan
 	if !resume.IsPoint() && (!span.Contains(resume) || reverse && !resume.Key.Equal(span.Key) || !reverse && !resume.EndKey.Equal(span.EndKey)) {
-		r.fail("%s has the resume span %s", formatRequest(q), resume)
+		r.fail(outOfBounds, "%s has the resume span %s", formatRequest(q), resume)
 	}
 	for _, k := range r.keys {
 		if span.ContainsKey(k) && (resume.IsPoint() || !resume.ContainsKey(k)) {
@@ -199,7 +209,7 @@ func (r *replay) deleteRange(b *batch, q kv.Request, response kv.Response) {
 		}
 	}
 	if r.rows += count; response != nil && response.(*kv.DeleteRangeResponse).Count != count {
-		r.fail("%s returned %+v, want a count of %d", formatRequest(q), response, count)
+		r.fail(wrongData, "%s returned %+v, want a count of %d", formatRequest(q), response, count)
 	}
 }
 
@@ -220,14 +230,14 @@ func (r *replay) checkRows(b *batch, q kv.Request, response kv.Response) {
 			continue
 		}
 		if want := r.read(k, b.visible); got != want {
-			r.fail("%s found the value %d at %s, want %d", formatRequest(q), got, k, want)
+			r.fail(wrongData, "%s found the value %d at %s, want %d", formatRequest(q), got, k, want)
 		}
 		if got != 0 && lock.Durability == kv.Replicated && lock.Lock != kv.LockKeyShare && lock.Lock != kv.LockProbe {
 			r.checkLockHeld(b, k)
 		}
 	}
 	if len(rows) > 0 {
-		r.fail("%s returned %s out of order or outside of its span", formatRequest(q), rows[0].Key)
+		r.fail(wrongData, "%s returned %s out of order or outside of its span", formatRequest(q), rows[0].Key)
 	}
 }
 
@@ -237,11 +247,11 @@ func (r *replay) checkLimits(b *batch) {
 	stopped := slices.ContainsFunc(b.responses, func(response kv.Response) bool { return !kv.ResumeOf(response).IsPoint() })
 	switch {
 	case b.readTS.Less(h.NotBefore):
-		r.fail("it read below its bound %s", h.NotBefore)
+		r.fail(outOfBounds, "it read below its bound %s", h.NotBefore)
 	case h.MaxKeys > 0 && r.rows > h.MaxKeys:
-		r.fail("it exceeded its limit with %d rows", r.rows)
+		r.fail(outOfBounds, "it exceeded its limit with %d rows", r.rows)
 	case stopped && h.MaxBytes == 0 && (h.MaxKeys == 0 || r.rows < h.MaxKeys && h.WaitPolicy != kv.WaitSkip):
-		r.fail("it stopped after %d rows", r.rows)
+		r.fail(outOfBounds, "it stopped after %d rows", r.rows)
 	}
 }
 
@@ -249,7 +259,7 @@ func (r *replay) checkLimits(b *batch) {
 func (r *replay) checkFailedCondition(b *batch) {
 	i := int(b.err.Index)
 	if i < 0 || i >= len(b.requests) {
-		r.fail("the error has the index %d", i)
+		r.fail(outOfBounds, "the error has the index %d", i)
 		return
 	}
 	k := b.requests[i].Span().Key
@@ -261,6 +271,6 @@ func (r *replay) checkFailedCondition(b *batch) {
 		got = decode(b.err.Actual.Value)
 	}
 	if want := r.read(k, allBatches); got != want || conditionHolds(b.requests[i], want) {
-		r.fail("a condition failed on the value %d of %s, which had %d", got, k, want)
+		r.fail(wrongData, "a condition failed on the value %d of %s, which had %d", got, k, want)
 	}
 }
