@@ -107,8 +107,8 @@ func (f *forker) fork(event uint64, n int) *futures {
 }
 
 // symptoms returns the signatures that replace the failure's in the futures of a doomed run. A second bug
-// would be as frequent in the forks at the first event. A signature therefore counts only if so many of
-// those lack it that Fisher's exact test excludes an equal rate.
+// that does not need the same state would be as frequent in the forks at the first event. A signature
+// therefore counts only if so many of those lack it that Fisher's exact test excludes an equal rate.
 func (f *forker) symptoms() (signatures []string) {
 	// The earliest futures differ the most.
 	events := slices.DeleteFunc(slices.Sorted(maps.Keys(f.futures)), func(event uint64) bool { return !f.futures[event].isDoomed() })

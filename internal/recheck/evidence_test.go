@@ -164,3 +164,11 @@ func TestModestShare(t *testing.T) {
 		}
 	}
 }
+
+func TestSymptomsAloneGiveNoRate(t *testing.T) {
+	failure, rate := keptFailure(), &spec.Rate{Runs: 40, Reached: 40, Failed: 20}
+	k := &kept{failure: failure, symptoms: []string{failure.Signatures[1]}, example: trialOf(run.WordOK, run.WordViolation)}
+	if k.dropSymptoms(rate); rate.Failed != 0 || k.others != 20 || k.example != nil || len(failure.Signatures) != 1 {
+		t.Errorf("%d runs count for the signatures %q", rate.Failed, failure.Signatures)
+	}
+}

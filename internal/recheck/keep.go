@@ -40,6 +40,7 @@ func keep(c *Case, b Budget) (*kept, error) {
 		failure = new(*c.Origin)
 	}
 	cause := findCause(s.found, failure, b.modestShare(15, usualForking))
+	stored := *failure
 	failure.Signatures = slices.Concat(failure.Signatures, cause.symptoms)
 	if found, isScenario := s.found.Subject.(*scenario); isScenario {
 		found = new(*found)
@@ -59,6 +60,7 @@ func keep(c *Case, b Budget) (*kept, error) {
 	// The circumstances are fixed before the measurement, which must not select anything.
 	rate := &spec.Rate{EachRun: best.eachRun(), Waived: []string{}}
 	k := &kept{failure: failure, symptoms: cause.symptoms}
+	hasStored := false
 	b.runJobs("measuring the rate", maxMeasuringRuns, func(i int) job {
 		return job{best.subject, measuringSeeds + uint64(i), func(t *Trial, runErr error) bool {
 			err = runErr
@@ -67,13 +69,25 @@ func keep(c *Case, b Budget) (*kept, error) {
 			}
 			best.add(t, fails(t))
 			k.count(rate, t, fails(t))
+			hasStored = hasStored || t.Result.FailsLike(&stored)
 			return rate.Failed < enoughFailures
 		}}
 	})
 	rate.SomeRun = best.someRun(rate.EachRun)
+	if !hasStored {
+		k.dropSymptoms(rate)
+	}
 	// Without a failure on a fresh seed the rate is zero, and the file can only repeat the found run.
 	k.example, failure.Rate = cmp.Or(k.example, s.found), rate
 	return k, err
+}
+
+// dropSymptoms treats the failures with added signatures as other violations. If none of the measured runs has
+// a stored signature, tuning may have followed a second bug that needs the same rare state.
+func (k *kept) dropSymptoms(rate *spec.Rate) {
+	k.failure.Signatures = slices.DeleteFunc(k.failure.Signatures, func(s string) bool { return slices.Contains(k.symptoms, s) })
+	k.others += rate.Failed
+	k.example, k.symptoms, rate.Failed = nil, nil, 0
 }
 
 // count adds a measured run to the rate.

@@ -242,8 +242,8 @@ func (x *tuner) score(c *candidate, deviations float64) float64 {
 }
 
 // promise is like score, but also learns from other signatures. It is the rate of all violations of the
-// failure's kind, times the share of those with the signature. It only directs the search, since a
-// candidate that also finds another bug would spoil a recheck.
+// failure's kind, times the share of those with the signature. It only directs the search: another
+// signature may be another bug, which must not make a candidate the best.
 func (x *tuner) promise(c *candidate, deviations float64) float64 {
 	pooledShare := float64(x.failed+1) / float64(x.failed+x.akin+1)
 	share := (float64(c.failed) + priorViolations*pooledShare) / float64(c.failed+c.akin+priorViolations)

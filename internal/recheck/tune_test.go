@@ -157,7 +157,7 @@ func TestOtherSignaturesGuideTuning(t *testing.T) {
 	}
 }
 
-func TestAnotherBugDoesNotWinTuning(t *testing.T) {
+func TestOtherSignaturesDoNotMakeACandidateTheBest(t *testing.T) {
 	x := &tuner{failure: keptFailure(), firstCost: costOf(100_000), failed: 9, akin: 40}
 	for _, violations := range [][2]int{{4, 40}, {5, 0}} {
 		c := x.newCandidate(nil, &Trial{Result: &run.Result{Events: 100_000}})
