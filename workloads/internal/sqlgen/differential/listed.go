@@ -34,6 +34,7 @@ type entry struct {
 	AnyCase         bool `toml:"any-case"`
 	AnyRows         bool `toml:"any-rows"`
 	LastDigits      bool `toml:"last-digits"`
+	JSONBScale      bool `toml:"jsonb-scale"`
 	NewName         bool `toml:"new-name"`
 	Tested          bool
 	Misordered      comparer
@@ -106,6 +107,9 @@ func (e *entry) matches(d *Difference) bool {
 			return false
 		}
 	}
+	if e.JSONBScale {
+		return d.Part == "rows" && slices.Equal(sortedLines(withoutJSONBScale(d.Got)), sortedLines(withoutJSONBScale(d.Want)))
+	}
 	if e.Ignore == nil && !e.SameCharacters && !e.LastDigits && !e.AnyCase {
 		return true
 	}
@@ -145,6 +149,25 @@ func lowerCase(r *wire.Response) *wire.Response {
 		return bytes.ToLower(value)
 	}
 	return &wire.Response{Columns: r.Columns, Rows: lists.Map(r.Rows, func(row [][]byte) [][]byte { return lists.Map(row, lower) })}
+}
+
+// jsonbOID identifies the type JSONB in a RowDescription.
+const jsonbOID = 3802
+
+var trailingZeros = regexp.MustCompile(`(\.\d*[1-9])0+\b|\.0+\b`)
+
+// withoutJSONBScale returns a copy of a response whose JSONB values have no trailing zeros in their fractions.
+func withoutJSONBScale(r *wire.Response) *wire.Response {
+	trimmed := *r
+	trimmed.Rows = lists.Map(r.Rows, slices.Clone)
+	for _, row := range trimmed.Rows {
+		for i, value := range row {
+			if value != nil && i < len(r.OIDs) && r.OIDs[i] == jsonbOID {
+				row[i] = trailingZeros.ReplaceAll(value, []byte("$1"))
+			}
+		}
+	}
+	return &trimmed
 }
 
 var fraction = regexp.MustCompile(`\d+\.\d+`)

@@ -41,6 +41,16 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	wantMismatches(t, ref, recordScript(t, "SELECT lo_create(7), digest('a', 'md5')", "SELECT lo_get(7)"), 0)
 }
 
+func TestUnspecifiedResultsAreListed(t *testing.T) {
+	e := recordScript(t, "SELECT '[1.50, 2.0]'::jsonb FROM t GROUP BY 1")
+	e.Steps[len(e.Steps)-1].Got.Rows[0][0] = []byte("[1.5, 2]")
+	wantMismatches(t, builtIn(), e, 0)
+
+	e = recordScript(t, "SELECT k FROM t WHERE k::oid < 't'::regclass")
+	e.Steps[len(e.Steps)-1].Got.Rows = nil
+	wantMismatches(t, builtIn(), e, 0)
+}
+
 // TestMisorderedColumns checks that a NaN excuses only the conditions on its own column.
 func TestMisorderedColumns(t *testing.T) {
 	ref := startPostgres(t)
@@ -78,6 +88,8 @@ func testWrongResponses(t *testing.T, ref *differential.Reference) {
 		{"missed privilege", []string{"CREATE ROLE ann", "SET ROLE ann", "TABLE t"}, succeed},
 		{"second index with one name", []string{"CREATE INDEX i ON t (v)", "CREATE INDEX CONCURRENTLY i ON t (k)"}, succeed},
 		{"other number in a group", []string{"SELECT '1.50'::jsonb FROM t GROUP BY 1"}, func(r *wire.Response) { r.Rows[0][0] = []byte("1.51") }},
+		{"other scale beside JSONB", []string{"SELECT '1'::jsonb, 1.50 FROM t GROUP BY 1"}, func(r *wire.Response) { r.Rows[0][1] = []byte("1.5") }},
+		{"lost row with another OID", []string{"SELECT k FROM t WHERE k::oid <> 't'::regclass"}, loseRow},
 		{"invented conflict", []string{"INSERT INTO t VALUES (3)"}, func(r *wire.Response) { r.Code = "23505" }},
 		{"internal error", []string{"EXPLAIN TABLE t"}, func(r *wire.Response) { r.Code = "XX000" }},
 	} {
