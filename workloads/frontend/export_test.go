@@ -44,7 +44,20 @@ func testedExercises() []exercise {
 		for _, s := range t.root.exec("SHOW CLUSTER SETTINGS").Texts() {
 			t.clusterSetting(other, s)
 		}
-	}}, exercise{"extreme-intervals", (*trial).extremeIntervals}, exercise{"errors-after-long-names", (*trial).errorsAfterLongNames})
+	}}, exercise{"extreme-intervals", (*trial).extremeIntervals}, exercise{"errors-after-long-names", (*trial).errorsAfterLongNames},
+		exercise{"view-of-the-view", (*trial).viewOfTheView})
+}
+
+// viewOfTheView recreates a table after a statement that depends on the fixture's view.
+func (t *trial) viewOfTheView() {
+	t.root.exec(fixture)
+	for _, kind := range []string{"VIEW", "MATERIALIZED VIEW"} {
+		for _, table := range []string{"t", "u"} {
+			t.root.exec("BEGIN; CREATE " + kind + " n AS TABLE v")
+			t.checkRecreation(table)
+			t.root.exec("ROLLBACK")
+		}
+	}
 }
 
 // errorsAfterLongNames damages a statement that grows when its column is renamed, so that most errors

@@ -207,7 +207,12 @@ func (t *trial) checkRecreation(table string) {
 			c.exec("SELECT constraint_name, constraint_type, details FROM [SHOW CONSTRAINTS FROM "+table+"]").Lines())
 	}
 	want := describe()
-	c.exec("DROP VIEW IF EXISTS v")
+	// The generated statement may have created an object that depends on the view.
+	dropped := c.query("DROP VIEW IF EXISTS v")
+	if dropped.Code == "2BP01" {
+		return
+	}
+	t.check(dropped.Code == "", "got %s %s, want success", dropped.Code, dropped.Message)
 	// Views that depend on the table prevent this.
 	if c.query("ALTER TABLE "+table+" RENAME TO original").Code == "" {
 		c.exec(shown.Value())
