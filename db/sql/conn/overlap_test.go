@@ -2,6 +2,7 @@ package conn_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -95,6 +96,33 @@ func TestRowMovedBehindBackfillGetsDefault(t *testing.T) {
 	blocker.run("COMMIT")
 	w.Sleep(5 * time.Second)
 	s.expect("SELECT count(DISTINCT u) FROM t", "count\n  30\n")
+}
+
+// The entries of the new indexes lack the old primary key, so a change of that key leaves them as they are.
+func TestRowMovedBehindRewriteGetsItsEntries(t *testing.T) {
+	for _, index := range []string{"INDEX i (v)", "UNIQUE INDEX i (v)", "INVERTED INDEX i (a)"} {
+		t.Run(index, func(t *testing.T) {
+			w := sqltest.With(t, 1, map[string]int64{"sql.online": 1, "sql.backfill.rows": 2})
+			s, blocker := openSession(t, w, 0), openSession(t, w, 0)
+			s.run("CREATE TABLE t (k INT PRIMARY KEY, n INT NOT NULL, v INT, a INT[], o INT, " + index + ")")
+			s.run("INSERT INTO t SELECT i, i, i, ARRAY[i] FROM generate_series(1, 30) AS g (i)")
+			alter := startPausedJob(t, w, "ALTER TABLE t ALTER PRIMARY KEY USING COLUMNS (n)")
+			// The blocker must lease the version in which the backfill runs, or the job would wait before it.
+			s.holdLease()
+			alter("running")
+			blocker.run("BEGIN PRIORITY HIGH; UPDATE t SET o = 0 WHERE k = 10")
+			s.run("COMMIT")
+			w.Sleep(3 * time.Second)
+			s.run("UPDATE t SET k = 0 WHERE k = 30")
+			blocker.run("COMMIT")
+			w.Sleep(10 * time.Second)
+			condition := "v = 30"
+			if strings.HasPrefix(index, "INVERTED") {
+				condition = "a @> ARRAY[30]"
+			}
+			s.expect("SELECT k FROM t@i WHERE "+condition, "k\n  0\n")
+		})
+	}
 }
 
 // The job may yet fail, and the child would then have lost its rows to a key that never existed.

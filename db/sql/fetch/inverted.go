@@ -8,8 +8,8 @@ import (
 	"simulacrum/db/sql/row"
 )
 
-// terms has an inverted index follow a change. was and will tell whether it has the old and the new row. Entries of terms that both rows
-// have stay as they are.
+// terms adds the requests that apply c to the inverted index i. was and will report whether it has the old and
+// the new row. It skips the unchanged entries, unless a backfill may miss them.
 func (w *Writer) terms(i int, c *Change, was, will bool) (err error) {
 	var before, after []row.Pair
 	if was {
@@ -29,7 +29,7 @@ func (w *Writer) terms(i int, c *Change, was, will bool) (err error) {
 		}
 	}
 	for _, e := range after {
-		if at, there := slices.BinarySearchFunc(before, e, byKey); !there || !bytes.Equal(before[at].Value, e.Value) {
+		if at, there := slices.BinarySearchFunc(before, e, byKey); !there || !bytes.Equal(before[at].Value, e.Value) || w.mayEscapeBackfill(&w.indexes[i]) {
 			w.add(i, &kv.PutRequest{Key: e.Key, Value: e.Value}, len(e.Key)+len(e.Value))
 		}
 	}
