@@ -50,6 +50,16 @@ func TestNewPrimaryKeyDoesNotRestoreDroppedIndex(t *testing.T) {
 	s.expect("SELECT DISTINCT index_name FROM [SHOW INDEXES FROM t]", "index_name\n  primary\nSELECT 1\n")
 }
 
+func TestNewPrimaryKeyFailsIfItsColumnBecomesNullable(t *testing.T) {
+	w := sqltest.With(t, 1, leases)
+	s := openSession(t, w, 0)
+	s.run("CREATE TABLE t (k INT PRIMARY KEY, o INT NOT NULL); INSERT INTO t VALUES (1, 2)")
+	alter := startPausedJob(t, w, "ALTER TABLE t ALTER PRIMARY KEY USING COLUMNS (o)")
+	s.run("ALTER TABLE t ALTER COLUMN o DROP NOT NULL")
+	s.run("INSERT INTO t VALUES (2, NULL)")
+	alter(`failed | another statement has changed relation "t"`)
+}
+
 // CREATE INDEX refuses to store a column of the primary key. While its job is unfinished, ALTER
 // PRIMARY KEY must therefore not move a stored column into the key.
 func TestPrimaryKeyRefusesColumnOfUnfinishedIndex(t *testing.T) {

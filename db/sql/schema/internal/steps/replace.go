@@ -17,7 +17,7 @@ import (
 )
 
 // replace swaps in the indexes and the column that a job has filled. It returns an error, which
-// reverts the job, if the table has gained something that they lack.
+// reverts the job, if the table has gained something that they lack, or lost a NOT NULL that they need.
 func replace(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 	t.InheritAttnum(j.Replace.Column, j.Replace.Of)
 	r := j.Replace
@@ -51,6 +51,9 @@ func replace(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 			}) {
 				return tabledesc.ConcurrentChange(t)
 			}
+			if hasNullableColumn(t, &in) {
+				return tabledesc.ConcurrentChange(t)
+			}
 			in.Name = j.Name
 			in.Suffix = nil
 			in.Storing = nil
@@ -80,6 +83,14 @@ func replace(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 	}
 	e.Writer.Discard(gone...)
 	return e.SaveTable(t)
+}
+
+// hasNullableColumn reports whether a public column of a new primary key allows NULL. DROP NOT NULL can
+// cause that during the job, since it checks only the present key.
+func hasNullableColumn(t *catalog.Table, key *catalog.Index) bool {
+	return slices.ContainsFunc(t.Columns, func(c catalog.Column) bool {
+		return c.State == catalog.Public && !c.NotNull && tabledesc.InKey(key, c.ID)
+	})
 }
 
 // replaceColumn puts the new column in the place of the old one, which the job then drops. It fails if
