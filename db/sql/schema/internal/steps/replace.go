@@ -88,8 +88,9 @@ func replace(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 // hasNullableColumn reports whether a public column of a new primary key allows NULL. DROP NOT NULL can
 // cause that during the job, since it checks only the present key.
 func hasNullableColumn(t *catalog.Table, key *catalog.Index) bool {
-	return slices.ContainsFunc(t.Columns, func(c catalog.Column) bool {
-		return c.State == catalog.Public && !c.NotNull && tabledesc.InKey(key, c.ID)
+	return slices.ContainsFunc(key.Columns, func(k catalog.IndexColumn) bool {
+		c := t.Column(k.Column)
+		return c != nil && c.State == catalog.Public && !c.NotNull
 	})
 }
 
