@@ -94,11 +94,12 @@
 //
 // # Measuring keep and recheck
 //
-//	go run ./internal/mutants -dir internal/mutants/patches -recheck -only second-half -jobs 1
+//	go run ./internal/mutants -dir internal/mutants/patches -recheck -only second-half -choose patch -timeout 15m -budget 140s -jobs 1
 //
 // It sweeps each mutant, and starts again without a scenario that ends the sweep before its twentieth run;
 // -sweeps-only stops there. It keeps the catch, applies unrelated.patch, and rechecks the kept file with
-// and without the mutant. Each step's result is stored in the folder recheck below -out, so the same command resumes.
+// and without the mutant. Each step's result is stored in the folder recheck below -out, so the same
+// command resumes.
 // One build contains both halves and the unrelated change. A mutant costs its sweep, at most -timeout for
 // keep, and at most a processor minute for each recheck.
 package main

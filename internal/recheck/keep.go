@@ -43,7 +43,7 @@ func keep(c *Case, b Budget) (*kept, error) {
 	stored := *failure
 	failure.Signatures = slices.Concat(failure.Signatures, cause.symptoms)
 	if found, isScenario := s.found.Subject.(*scenario); isScenario {
-		found = new(*found)
+		found = new(*found) // subjects are immutable, and the case may share this one
 		found.causeLead = cause.lead
 		s.found.Subject = found
 	}
@@ -87,7 +87,9 @@ func keep(c *Case, b Budget) (*kept, error) {
 func (k *kept) dropSymptoms(rate *spec.Rate) {
 	k.failure.Signatures = slices.DeleteFunc(k.failure.Signatures, func(s string) bool { return slices.Contains(k.symptoms, s) })
 	k.others += rate.Failed
-	k.example, k.symptoms, rate.Failed = nil, nil, 0
+	rate.Failed = 0
+	k.example = nil
+	k.symptoms = nil
 }
 
 // count adds a measured run to the rate.
