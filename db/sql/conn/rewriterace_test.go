@@ -1,0 +1,64 @@
+package conn_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"simulacrum/cluster/sqltest"
+	"simulacrum/db/kv"
+	"simulacrum/sim/env"
+)
+
+// awaitBackfill returns when a job has filled its first rows.
+func (s *testSession) awaitBackfill() {
+	s.t.Helper()
+	s.w.DoAt(0, func(task env.Task, _ env.Env, _ *kv.DB) error {
+		for range 1000 {
+			var out strings.Builder
+			err := s.conn.Query(task, "SELECT 'filling' FROM crdb_internal.jobs WHERE running_status LIKE '%rows'", &printer{&out, nil})
+			if err != nil || strings.Contains(out.String(), "filling") {
+				return err
+			}
+			if err := task.Sleep(10 * time.Millisecond); err != nil {
+				return err
+			}
+		}
+		return errors.New("no backfill has begun")
+	})
+}
+
+// Row 1 and the last row share keys in the new indexes, for good or within one statement. The write comes after the
+// backfill has filled the first rows, and before it reaches the last.
+func TestWriteKeepsCopiedEntriesOfAnotherRow(t *testing.T) {
+	const byRow = `ALTER DATABASE defaultdb SET PRIMARY REGION "us-east"; ALTER DATABASE defaultdb ADD REGION "us-west"; `
+	const newKey, leaveRegions = "ALTER TABLE t ALTER PRIMARY KEY USING COLUMNS (n)", "ALTER TABLE t SET LOCALITY REGIONAL BY TABLE"
+	for _, c := range []struct{ name, index, last, change, write, where string }{
+		{"delete", "INDEX i (v)", "300, 1, 1", newKey, "DELETE FROM t WHERE k = 300", "v = 1"},
+		{"new key", "INDEX i (v)", "300, 1, 1", newKey, "UPDATE t SET n = 300 WHERE k = 300", "v = 1 AND k <> 300"},
+		{"inverted", "INVERTED INDEX i (a)", "300, 1, 1, ARRAY[1]", newKey, "DELETE FROM t WHERE k = 300", "a @> ARRAY[1]"},
+		{"unique across regions", "UNIQUE INDEX i (v)", "300, 300, 0", leaveRegions, "UPDATE t SET v = v - 1 WHERE k IN (1, 300)", "v = 0"},
+		{"primary key across regions", "INDEX i (v)", "0, 300, 1", leaveRegions, "UPDATE t SET k = k - 1 WHERE k < 2", "v = 1 AND n = 1"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w := sqltest.Regions(t, 1, map[string]int64{"sql.online": 1, "sql.backfill.rows": 2})
+			s := openSession(t, w, 0)
+			create := "CREATE TABLE t (k INT PRIMARY KEY, n INT NOT NULL, v INT, a INT[], " + c.index + ")"
+			last := "INSERT INTO t VALUES (" + c.last + ")"
+			if c.change == leaveRegions {
+				s.run(byRow)
+				create += " LOCALITY REGIONAL BY ROW"
+				last = "INSERT INTO t (k, n, v, crdb_region) VALUES (" + c.last + ", 'us-west')"
+			}
+			s.run(create)
+			s.run("INSERT INTO t SELECT i, i, i, ARRAY[i] FROM generate_series(1, 299) AS g (i)")
+			s.run(last)
+			change := openSession(t, w, 0).start(c.change)
+			s.awaitBackfill()
+			s.run(c.write)
+			change("ALTER TABLE")
+			s.expect("SELECT n FROM t@i WHERE "+c.where, "n\n  1\n")
+		})
+	}
+}
