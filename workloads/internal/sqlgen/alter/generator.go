@@ -126,7 +126,7 @@ func New(s *smith.Generator, o Options) *Generator {
 		g.weights = append(g.weights, weight)
 	}
 	if g.regional() {
-		g.regionType = &smith.Enum{Name: regionTypeName, Labels: o.Regions[:len(o.Regions)-1]}
+		g.regionType = &smith.Enum{Name: regionTypeName, Labels: o.Regions[:len(o.Regions)-1], Incomplete: true}
 	}
 	return g
 }

@@ -202,7 +202,7 @@ func (g *Generator) functionReturning(t Type, sc *scope) (*function, Type) {
 			continue
 		}
 		if f.result.polymorphic() {
-			if t.Enum == nil && slices.Contains(f.params, Type{Name: "anyenum"}) {
+			if slices.Contains(f.params, Type{Name: "anyenum"}) && (t.Enum == nil || t.Enum.Incomplete && f.listsLabels()) {
 				continue
 			}
 			return f, t.element()
@@ -210,6 +210,11 @@ func (g *Generator) functionReturning(t Type, sc *scope) (*function, Type) {
 		return f, g.bind(f, sc)
 	}
 	return nil, Type{}
+}
+
+// listsLabels reports whether the result of f depends on labels of an enum that are not its arguments.
+func (f *function) listsLabels() bool {
+	return f.name == "enum_first" || f.name == "enum_last" || f.name == "enum_range"
 }
 
 // callable reports whether the generator can supply the arguments of f and use its result.

@@ -35,6 +35,24 @@ func TestSeedDeterminesStatements(t *testing.T) {
 	}
 }
 
+// The reference of a serial replay keeps the label of a region that the database has dropped.
+func TestLabelsOfIncompleteEnumAreNotListed(t *testing.T) {
+	listings := func(isIncomplete bool) (n int) {
+		g := New(testCatalog(), Options{Seed: 1, Postgres: true, Deterministic: true, Enable: AllFeatures})
+		g.Schema.Enums = []*Enum{{Name: "other", Labels: []string{"a"}}}
+		region := &Enum{Name: "region", Labels: []string{"east"}, Incomplete: isIncomplete}
+		for i := range 2000 {
+			if f, _ := g.functionReturning(Type{Enum: region, Array: i%2 == 0}, &scope{}); f != nil && strings.HasPrefix(f.name, "enum_") {
+				n++
+			}
+		}
+		return n
+	}
+	if complete, incomplete := listings(false), listings(true); complete == 0 || incomplete > 0 {
+		t.Errorf("%d calls list the labels of a complete enum, and %d those of an incomplete one", complete, incomplete)
+	}
+}
+
 func TestReduce(t *testing.T) {
 	script := []string{"CREATE TABLE u (a INT8)", "SELECT a, f(b), 'x, (y' FROM t JOIN u ON (t.a = u.a) WHERE (a > 1) AND (c < 2) ORDER BY a, b LIMIT 3"}
 	got := Reduce(script, 1000, func(s []string) bool {

@@ -103,6 +103,8 @@ type ForeignKey struct {
 type Enum struct {
 	Name   string
 	Labels []string
+	// Incomplete is set if the type has further labels at some times. No statement lists its labels.
+	Incomplete bool
 }
 
 // IsZero reports whether e is absent.
