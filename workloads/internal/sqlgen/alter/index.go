@@ -203,9 +203,6 @@ func (g *Generator) validateConstraint(t *smith.Table) *Change {
 // alterPrimaryKey usually extends the key or changes its directions, which cannot fail. The old
 // key stays as a unique index.
 func (g *Generator) alterPrimaryKey(t *smith.Table) *Change {
-	if len(t.Indexes) >= maxIndexes {
-		return nil
-	}
 	key := g.keyColumns(t, func(c *smith.Column) bool { return (c.NotNull || g.chance(10)) && !inPrimaryKey(t, c) })
 	if old := rowKey(t); len(old) > 0 && g.chance(85) {
 		key = key[:min(len(key), max(0, 3-len(old)), g.intN(2))]
@@ -213,7 +210,17 @@ func (g *Generator) alterPrimaryKey(t *smith.Table) *Change {
 			key = slices.Insert(key, g.intN(len(key)+1), smith.IndexColumn{Column: c})
 		}
 	}
-	if len(key) == 0 {
+	return g.setPrimaryKey(t, key)
+}
+
+// keyOfFocus makes the focused column the whole primary key, whether or not its values are distinct.
+func (g *Generator) keyOfFocus(t *smith.Table) *Change {
+	return g.setPrimaryKey(t, g.keyColumns(t, func(c *smith.Column) bool { return c == g.focus }))
+}
+
+// setPrimaryKey returns the change to a key, with random directions. It returns nil if the key is empty.
+func (g *Generator) setPrimaryKey(t *smith.Table, key []smith.IndexColumn) *Change {
+	if len(key) == 0 || len(t.Indexes) >= maxIndexes {
 		return nil
 	}
 	for i := range key {

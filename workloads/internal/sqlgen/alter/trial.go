@@ -26,6 +26,8 @@ type Trial struct {
 	columnKind string
 	// addsColumn is set if ADD COLUMN creates the column, and not CREATE TABLE.
 	addsColumn bool
+	// hasTwins is set if the change makes the column unique, while a client adds and removes duplicates.
+	hasTwins bool
 	// nextKey is above the counter of every row.
 	nextKey int
 	// queries read the dependents, and drops remove those that outlive the table.
@@ -96,6 +98,7 @@ type trialPlan struct {
 	timing     string
 	dependents []dependent
 	columnKind string // empty: any
+	hasTwins   bool
 }
 
 // trialPlans divides the space into plans. Each round groups the dependents differently, and all
@@ -134,9 +137,11 @@ func trialPlans(round uint64) (plans []trialPlan) {
 			others := lists.Filter(all, func(o dependent) bool {
 				return o.name != d.name && o.accepts == nil && !o.readsValues && rng.IntN(3) == 0
 			})
-			plans = append(plans, trialPlan{changes[rng.IntN(len(changes))], withColumn, append([]dependent{d}, others[:min(len(others), 3)]...), kind})
+			plans = append(plans, trialPlan{change: changes[rng.IntN(len(changes))], timing: withColumn, columnKind: kind,
+				dependents: append([]dependent{d}, others[:min(len(others), 3)]...)})
 		}
 	}
+	plans = append(plans, twinPlans()...)
 	rng.Shuffle(len(plans), func(i, j int) { plans[i], plans[j] = plans[j], plans[i] })
 	return plans
 }
@@ -151,19 +156,22 @@ func (g *Generator) TrialNumber(n uint64, spaces *space.Set) *Trial {
 	g.Smith.Schema.Tables = nil
 	perRound := uint64(len(trialPlans(0)))
 	plan := trialPlans(n / perRound)[n%perRound]
-	tr := &Trial{g: g, spaces: newTrialSpaces(spaces), timing: plan.timing, change: plan.change, planned: plan.dependents}
+	tr := &Trial{g: g, spaces: newTrialSpaces(spaces), timing: plan.timing, change: plan.change, planned: plan.dependents, hasTwins: plan.hasTwins}
 	for draws := 0; tr.column == nil || draws < maxDraws && !tr.allowsChange(); draws++ {
 		tr.table, tr.column = g.Smith.NewTable(), nil
 		if len(tr.table.Columns) > maxColumns/2 || len(tr.table.Indexes) > 2 { // the trial needs room for its own
 			continue
 		}
-		if tr.columnKind = plan.columnKind; tr.columnKind == "" || draws >= plannedDraws {
+		if tr.hasTwins && !admitsTwins(tr.table) {
+			continue
+		}
+		if tr.columnKind = plan.columnKind; tr.columnKind == "" || draws >= plannedDraws && !tr.hasTwins {
 			tr.columnKind = pick(g, columnKinds())
 		}
 		tr.column = drawUntil(func() *smith.Column { return g.Smith.NewColumn(tr.table) }, func(c *smith.Column) bool {
 			return columnKind(c) == tr.columnKind && !slices.ContainsFunc(tr.planned, func(d dependent) bool { return d.accepts != nil && !d.accepts(c.Type) })
 		})
-		if tr.addsColumn = tr.timing == withColumn || g.chance(50); !tr.addsColumn && tr.column != nil {
+		if tr.addsColumn = tr.timing == withColumn || !tr.hasTwins && g.chance(50); !tr.addsColumn && tr.column != nil {
 			tr.column.Unpredictable = false // all rows get their values from statements
 		}
 	}

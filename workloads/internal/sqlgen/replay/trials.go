@@ -104,8 +104,10 @@ func (w *Workload) delayJob() time.Duration {
 	return stepDelay
 }
 
-// writeDuring runs at most limit writes at the job's latest step, and returns the last one.
-func (c *client) writeDuring(j *heldJob, limit int) (last *attempt) {
+// writeDuring runs at most limit writes at the job's latest step, and returns the last one. That is
+// empty if the step has none.
+func (c *client) writeDuring(j *heldJob, limit int) *attempt {
+	last := &attempt{}
 	writes := j.trial.Writes(j.change, j.steps[len(j.steps)-1])
 	for _, write := range writes[:min(limit, len(writes))] {
 		for range writeDraws {
