@@ -16,12 +16,9 @@ import (
 //
 // The writer therefore sends a guard before each request for an old key: an InitPut of the row's
 // old entry, which fails if the key has another value. It costs no round trip unless it fails.
-//
-// The copies of indexes for a new primary key have that key in each entry, so the two rows can share
-// entries in those too. They belong to the row that has the entry in the new primary index.
 
-// needsGuard reports whether two rows may share a key of the index. They can even if it is the copy of
-// a unique one: across regions, uniqueness holds only at the end of each statement.
+// needsGuard reports whether two rows may share a key of the index. That includes the copy of a unique
+// index, because uniqueness across regions holds only at the end of each statement.
 func needsGuard(x *catalog.Index) bool {
 	return x.Unique && x.State == catalog.WriteOnly && !x.Backfilled
 }
@@ -29,7 +26,7 @@ func needsGuard(x *catalog.Index) bool {
 func (w *Writer) isGuard(r kv.Request) bool { return !w.spec.Fill && r.Method() == kv.InitPut }
 
 // dropFailedGuard reports whether err is the failure of a guard after which the batch can be sent
-// again. It then removes the guard, and the deletions of another row's entries. An update that keeps
+// again. It then removes the guard, and the deletion of another row's entry. An update that keeps
 // the key of another row's entry is a duplicate.
 func (w *Writer) dropFailedGuard(err error) (retry bool, _ error) {
 	var e *kv.Error
@@ -44,30 +41,11 @@ func (w *Writer) dropFailedGuard(err error) (retry bool, _ error) {
 	case same: // another schema change has altered the columns that the entry stores
 	case w.requests[to].Method() == kv.Delete:
 		to++
-		w.spareCopies(from)
 	default:
 		return false, err
 	}
 	w.requests, w.of = slices.Concat(w.requests[:from], w.requests[to:]), slices.Delete(w.of, from, to)
 	return true, nil
-}
-
-// spareCopies removes the requests for a row's old entries in the copies, if the failed guard at the
-// given position was that of their primary key. That key is the first index of its job.
-func (w *Writer) spareCopies(guard int) {
-	key := w.indexes[w.of[guard]].row.Desc
-	if slices.ContainsFunc(w.indexes[:w.of[guard]], func(x writtenIndex) bool { return x.row.Desc.Job == key.Job }) {
-		return
-	}
-	// The next row begins with the old primary index.
-	for i := guard + 1; i < len(w.requests) && w.of[i] >= w.of[guard]; {
-		x, r := w.indexes[w.of[i]].row.Desc, w.requests[i]
-		if x.Copy && x.Job == key.Job && (r.Method() == kv.Delete || w.isGuard(r)) {
-			w.requests, w.of = slices.Concat(w.requests[:i], w.requests[i+1:]), slices.Delete(w.of, i, i+1)
-		} else {
-			i++
-		}
-	}
 }
 
 // sameRow reports whether a guard and the stored value at its key have the same primary key.

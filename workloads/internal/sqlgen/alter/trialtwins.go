@@ -12,16 +12,16 @@ import (
 
 // A job that builds a unique key succeeds if a client removes the duplicates before the backfill meets them.
 // Until then two rows compete for the same entries. Random writes rarely remove every duplicate in time,
-// so some trials do that on purpose.
+// so some trials do that on purpose. A twin is a copy of a row that differs only in its counter.
 
 // maxTwins is the number of rows that one statement copies.
 const maxTwins = 4
 
-// twinTrials is the number of such trials in a round.
+// twinTrials is the number of trials with twins in a round.
 const twinTrials = 12
 
-// twinPlans returns the plans in which an integer column becomes the primary key. It has an index in which twins
-// differ only by their old primary key.
+// twinPlans returns the plans in which an integer column becomes the primary key. The column has an index in
+// which twins differ only by their old primary key.
 func twinPlans() []trialPlan {
 	index := dependent{
 		name:    "index key",

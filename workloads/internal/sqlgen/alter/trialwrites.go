@@ -57,7 +57,7 @@ func writeKinds() []writeKind {
 const writesPerStep = 3
 
 // Writes returns writes to run while the job of c is at the named step, preferring the kinds that
-// have not met this step. A trial with twins has its own. Without a job, c is nil.
+// have not met this step. In a trial with twins they are those of twinWrites. Without a job, c is nil.
 func (tr *Trial) Writes(c *Change, step string) []TrialWrite {
 	w := tr.writerDuring(c)
 	if c != nil && c.Kind == tr.change.name && tr.hasTwins {

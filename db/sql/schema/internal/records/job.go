@@ -37,9 +37,10 @@ type Job struct {
 	Back bool
 	// Filled says that the rows that were there before it are in its indexes, and have values in its columns.
 	Filled bool
-	// Resume is the key in the table's primary index at which filling goes on; nil: the beginning.
+	// Resume is the key in the table's primary index at which filling goes on; nil: the beginning. A job
+	// with two passes gives it the prefix of another index (see package steps).
 	Resume keys.Key
-	Rows   int64 // that were filled by now
+	Rows   int64 // that the current pass has filled
 	// MaxRows limits the rows of a backfill step after conflicts, or is 0.
 	MaxRows int  `json:",omitempty"`
 	Valid   bool // its constraints hold for all rows

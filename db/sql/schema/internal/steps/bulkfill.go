@@ -49,8 +49,8 @@ func bulkRows(e *ddl.Statement, t *catalog.Table, j *records.Job) int {
 	return rows
 }
 
-// fillBulk writes the entries of at most limit rows to the indexes that a job adds.
-func fillBulk(e *ddl.Statement, t *catalog.Table, j *records.Job, limit int) error {
+// fillBulk writes the entries of at most limit rows to the indexes of a pass.
+func fillBulk(e *ddl.Statement, t *catalog.Table, j *records.Job, p pass, limit int) error {
 	part, err := unfilled(e, t, j)
 	if err != nil {
 		return err
@@ -84,7 +84,7 @@ func fillBulk(e *ddl.Statement, t *catalog.Table, j *records.Job, limit int) err
 	e.Runner.Within(t.ID, part)
 	defer e.Runner.Within(t.ID, keys.Span{})
 	began := e.Env.Mono()
-	err = fillIndexes(e, t, j, writeEntriesBulk)
+	err = fillIndexes(e, t, j, p, writeEntriesBulk)
 	if e.Env.Mono()-began > slowBulkStep {
 		j.MaxRows = rows/2 + 1
 	}

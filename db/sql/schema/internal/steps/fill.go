@@ -19,19 +19,22 @@ import (
 	"simulacrum/sim/env"
 )
 
-// fillSome backfills the job's columns and indexes for the next rows. It needs to cover only rows
-// from before the job: once no older lease is left, all writers maintain both.
-func fillSome(e *ddl.Statement, t *catalog.Table, j *records.Job) (err error) {
-	if rows := bulkRows(e, t, j); rows > 0 {
-		return fillBulk(e, t, j, rows)
-	}
-	j.Filled, err = nextChunk(e, t, j, func() error {
-		if err := fillColumns(e, t, j); err != nil {
-			return err
+// fillSome backfills the job's columns, and the indexes of its current pass, for the next rows. It needs to
+// cover only rows from before the job: once no older lease is left, all writers maintain both.
+func fillSome(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
+	p := currentPass(t, j)
+	return p.run(t, j, func() (err error) {
+		if rows := bulkRows(e, t, j); rows > 0 {
+			return fillBulk(e, t, j, p, rows)
 		}
-		return fillIndexes(e, t, j, writeEntries)
+		j.Filled, err = nextChunk(e, t, j, func() error {
+			if err := fillColumns(e, t, j); err != nil {
+				return err
+			}
+			return fillIndexes(e, t, j, p, writeEntries)
+		})
+		return err
 	})
-	return err
 }
 
 // unfilled returns the part of the primary index that a job has not been through yet.
@@ -154,8 +157,8 @@ func backfillView(t *catalog.Table) catalog.Table {
 	return view
 }
 
-// fillIndexes calls write for each index that a job adds.
-func fillIndexes(e *ddl.Statement, t *catalog.Table, j *records.Job, write func(*ddl.Statement, *catalog.Table, *catalog.Index) error) error {
+// fillIndexes calls write for each index of a pass.
+func fillIndexes(e *ddl.Statement, t *catalog.Table, j *records.Job, p pass, write func(*ddl.Statement, *catalog.Table, *catalog.Index) error) error {
 	view := t
 	// The copies may index the job's new column, which a query can read only if it is public.
 	if j.Replace != nil {
@@ -171,11 +174,9 @@ func fillIndexes(e *ddl.Statement, t *catalog.Table, j *records.Job, write func(
 	if err := e.Preview(view); err != nil {
 		return err
 	}
-	for i := range t.Indexes {
-		if t.Indexes[i].Job == j.ID {
-			if err := write(e, view, &t.Indexes[i]); err != nil {
-				return err
-			}
+	for _, x := range p.indexes {
+		if err := write(e, view, x); err != nil {
+			return err
 		}
 	}
 	// Restore the real descriptor.
