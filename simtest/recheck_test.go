@@ -254,12 +254,31 @@ func TestOriginAimsFaultsAtRolesAndProbes(t *testing.T) {
 		return nil
 	}
 	s.Plan, _ = nemesis.ParsePlan("at T+300ms pause n2 for 10ms\nat T+400ms pause n2,n3 for 10ms")
-	r, err := Systems{s}.Run(run.Request{Scenario: "toy", Seed: 1, Out: t.TempDir()})
+	stored := t.TempDir()
+	r, err := Systems{s}.Run(run.Request{Scenario: "toy", Seed: 1, Out: stored})
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := []string{`at probe "role: leader" any #1 delay 100ms pause for 10ms`, `at probe "role: leader" any #1 delay 200ms pause role:leader,n3 for 10ms`}
 	if !slices.Equal(r.Origin.Aimed, want) {
 		t.Errorf("the aimed faults are %q, want %q", r.Origin.Aimed, want)
+	}
+
+	// A recheck has recorded the probes, and repeats its run only for the diagram of the report.
+	runs, node := 0, s.Node
+	s.Node = func(t env.Task, e env.Env) error {
+		if e.Name() == "n1" {
+			runs++
+		}
+		return node(t, e)
+	}
+	out := t.TempDir()
+	expectOf(t, s, "recheck -out "+out+" "+stored, run.ExitSafety, "still there")
+	files, _ := filepath.Glob(filepath.Join(out, "*", run.PinnedFile))
+	if len(files) != 1 {
+		t.Fatalf("the stored files are %q", files)
+	}
+	if text, err := os.ReadFile(files[0]); err != nil || runs > 2 || !strings.Contains(string(text), "pause role:leader,n3") {
+		t.Errorf("after %d runs, the stored file is (%v)\n%s", runs, err, text)
 	}
 }

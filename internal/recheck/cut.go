@@ -13,11 +13,10 @@ import (
 var cutSlacks = []time.Duration{2 * time.Second, 10 * time.Second}
 
 // cutShort returns a run that stops soon after the violation of a failing one, if that still fails, and
-// otherwise the failing one. A narrowed workload is not cut, because only the end of its
-// run checks that it has used the pinned choices.
+// otherwise the failing one.
 func cutShort(failing *Trial, fails func(*Trial) bool) *Trial {
 	s := failing.Subject.(*scenario)
-	if !s.isSafety || s.isNarrowed() {
+	if !s.canBeCut() {
 		return failing
 	}
 	until, end := failing.details.violatedAt, time.Duration(failing.details.outcome.End)
@@ -34,6 +33,17 @@ func cutShort(failing *Trial, fails func(*Trial) bool) *Trial {
 		}
 	}
 	return failing
+}
+
+// canBeCut reports whether runs may stop early. A narrowed workload must not, because only the end of its
+// run checks that it has used the pinned choices.
+func (s *scenario) canBeCut() bool { return s.isSafety && !s.needsEnd && !s.isNarrowed() }
+
+// whole returns a copy whose runs, and those of its rewrites, are never cut.
+func (s *scenario) whole() *scenario {
+	s = s.stoppedAt(0)
+	s.needsEnd = true
+	return s
 }
 
 // stoppedAt returns a copy whose runs stop at a time, or are whole if that is 0.

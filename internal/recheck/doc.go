@@ -15,9 +15,10 @@
 // preceded the violation (concentrate.go), or hold tasks where they waited before it (amplify.go). A
 // rewrite survives only if its first run fails, so survival is proportional to its rate. While failures
 // are rare, another signature of the same outcome suffices. Each failure also yields a candidate
-// without the faults or moves that did not precede it. Tuning uses the whole budget only if a recheck
-// of its best candidate would be slow. That candidate's counts are biased by the selection. Its rate is
-// therefore measured on other seeds, after its circumstances have been chosen.
+// without the faults or moves that did not precede it. The best candidate is tried in cheaper forms, such
+// as a run that stops after its usual violations (cheapen.go). Tuning uses the whole budget only if a
+// recheck of its best candidate would be slow. That candidate's counts are biased by the selection. Its
+// rate is therefore measured on other seeds, after its circumstances have been chosen.
 //
 // A workload that consists of separate cases is narrowed instead of shrunk: to the text of the SQL
 // comparison that failed, to a recording of its statements, or to the choices of the failing round

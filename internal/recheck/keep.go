@@ -52,9 +52,12 @@ func keep(c *Case, b Budget) (*kept, error) {
 	best := tune(forms, s.found, failure, b.share(70))
 	if slices.ContainsFunc(best.firstFailures, isCausedByCut) {
 		for i, form := range forms {
-			forms[i] = form.(*scenario).stoppedAt(0)
+			forms[i] = form.(*scenario).whole()
 		}
 		best = tune(forms, s.found, failure, b.share(50))
+	}
+	if s, isScenario := best.subject.(*scenario); isScenario {
+		best.subject = s.withCutMargin(best.prefixes)
 	}
 
 	// The circumstances are fixed before the measurement, which must not select anything.

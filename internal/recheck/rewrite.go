@@ -320,7 +320,7 @@ func (w *rewriter) narrow() { w.narrowAt(0) }
 func (w *rewriter) narrowAt(lead time.Duration) {
 	w.spec.Faults.Plan = spec.PlanLines(w.plan)
 	if w.example.narrow(w.spec, lead) {
-		w.until = 0 // see cutShort
+		w.until = 0 // see canBeCut
 	}
 	w.plan = w.spec.Plan()
 }

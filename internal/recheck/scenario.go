@@ -28,6 +28,8 @@ type scenario struct {
 	// until is the time at which runs stop, or 0. The time after the faults is most of a whole run, and
 	// few safety checks need it.
 	until time.Duration
+	// needsEnd is set if a check has failed only because its run was cut.
+	needsEnd bool
 	// causeLead is how long before the stored violation its cause occurred, or 0 if that is unknown.
 	causeLead time.Duration
 	// isFallback is set for a whole workload that competes with its narrowed forms.
@@ -114,7 +116,7 @@ func (s *scenario) runUntil(seed uint64, until time.Duration) (*Trial, error) {
 	return &Trial{Subject: s, Result: result, details: details.Load()}, err
 }
 
-// observe executes a run that has been started.
+// observe executes a run that has been started, and records what rewrites and a stored copy need.
 func (s *scenario) observe(r *harness.Run, q run.Request) (*runDetails, *run.Result) {
 	d := &runDetails{trail: aim.Record(r.Sim, s.stored.TriggerProbes()), waits: aim.RecordWaits(r.Sim), probes: circumstances{}}
 	first := map[env.Probe]sim.Time{}
@@ -148,6 +150,7 @@ func (s *scenario) observe(r *harness.Run, q run.Request) (*runDetails, *run.Res
 			d.violatedAt = min(d.violatedAt, time.Duration(times[event]))
 		}
 	}
+	d.outcome.SetTrail(d.trail, d.times)
 	return d, result
 }
 

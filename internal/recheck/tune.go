@@ -21,8 +21,13 @@ const (
 	// takes five or six times that. The default budget of a recheck then has a margin for the bias of
 	// the selection, and for slower code.
 	quickFailure = 4 * time.Second
-	// Tuning also ends when such a candidate has settledFailures, or trustedFailures after usualTuning.
-	settledFailures, trustedFailures, usualTuning = 48, 8, time.Minute
+	// instantFailure is the time for each failure below which a cheaper form is not worth looking for.
+	instantFailure = 200 * time.Millisecond
+	// A candidate is made cheaper when it has cheapenAfter failures. Each form gets as many runs as the
+	// candidate needs for trialFailures, but at most maxTrialRuns.
+	cheapenAfter, trialFailures, maxTrialRuns = 4, 3, 40
+	// Tuning also ends when a quick candidate has settledFailures, or trustedFailures after usualTuning.
+	settledFailures, trustedFailures, usualTuning = 48, 16, time.Minute
 	// rareOneIn is the number of runs for each failure from which tuning tries large rewrites.
 	rareOneIn = 8
 	// refineOneIn is the number of runs for each failure from which a candidate is refined.
@@ -53,8 +58,11 @@ type candidate struct {
 	example *Trial // its latest failure, or else one with another signature, or else the stored one
 	// firstFailures has up to sampledFailures of its own.
 	firstFailures []*Trial
-	runs          int
-	events        uint64 // of all runs
+	// prefixes are those of its failing runs. isCheapened is set once its cheaper forms have been scheduled.
+	prefixes    []prefix
+	isCheapened bool
+	runs        int
+	events      uint64 // of all runs
 	// passingEvents are those of the runs that passed. A failure often ends the work early, but a recheck pays for whole runs.
 	passingEvents uint64
 	// akin counts the runs that had a violation of the failure's kind, but with another signature.
@@ -75,6 +83,10 @@ type tuner struct {
 	cost, firstCost float64
 	// due has a candidate for each run that precedes all others.
 	due []*candidate
+	// cheaper is like due for the cheaper forms of the best candidate, and precedes it. openTrials is the
+	// number of those runs that have no result yet.
+	cheaper    []*candidate
+	openTrials int
 	// elapsed returns the time of all runs.
 	elapsed func() time.Duration
 }
@@ -96,10 +108,19 @@ func tune(subjects []Subject, found *Trial, failure *spec.Origin, b Budget) *can
 	return x.best()
 }
 
-// explore plans a run of a known candidate, or of a rewrite of one.
+// explore plans a run of a cheaper form of the best candidate if one is due, or else of a known candidate or
+// a rewrite of one.
 func (x *tuner) explore(i int) job {
+	best := x.best()
+	x.cheapen(best)
+	if len(x.cheaper) > 0 {
+		return x.tryCheaper()
+	}
+	if rival := x.rival(best); rival != nil && i%2 == 1 {
+		return x.try(rival)
+	}
 	// Among many equal candidates none would get enough runs to end the tuning.
-	if best := x.best(); i%4 != 0 && x.elapsed() >= usualTuning && x.isQuick(best) {
+	if i%4 != 0 && x.elapsed() >= usualTuning && x.takesAtMost(best, quickFailure) {
 		return x.try(best)
 	}
 	if len(x.due) > 0 {
@@ -120,6 +141,43 @@ func (x *tuner) explore(i int) job {
 		}
 	}
 	return x.try(parent)
+}
+
+// cheapen schedules the cheaper forms of the best candidate, once its rate is roughly known. It waits for
+// the results of those of an earlier one, which may replace it.
+func (x *tuner) cheapen(best *candidate) {
+	if x.openTrials > 0 || best.isCheapened || best.failed < cheapenAfter || x.takesAtMost(best, instantFailure) {
+		return
+	}
+	best.isCheapened = true
+	s, ok := best.subject.(cheapener)
+	if !ok {
+		return
+	}
+	runs := min(maxTrialRuns, trialFailures*best.runs/best.failed)
+	for _, form := range s.cheaperForms(x.rng, best) {
+		x.cheaper = append(x.cheaper, slices.Repeat([]*candidate{x.newCandidate(form, best.example)}, runs)...)
+	}
+	x.openTrials = len(x.cheaper)
+}
+
+// tryCheaper plans the next run of a cheaper form.
+func (x *tuner) tryCheaper() job {
+	j := x.try(x.cheaper[0])
+	x.cheaper = x.cheaper[1:]
+	return job{j.subject, j.seed, func(t *Trial, err error) bool {
+		x.openTrials--
+		return j.done(t, err)
+	}}
+}
+
+// rival returns a candidate whose estimate is well above that of the best one, but less certain, or nil.
+func (x *tuner) rival(best *candidate) *candidate {
+	c := slices.MaxFunc(x.candidates, func(a, b *candidate) int { return cmp.Compare(x.score(a, 0), x.score(b, 0)) })
+	if best.failed < cheapenAfter || c.failed == 0 || x.score(c, 0) < minGain*x.score(best, 0) {
+		return nil
+	}
+	return c
 }
 
 // failsRarely reports whether even the best candidate has few failures.
@@ -161,6 +219,9 @@ func (x *tuner) count(c *candidate, t *Trial) {
 	case fails:
 		x.failed++
 		c.example = t
+		if t.details != nil {
+			c.prefixes = append(c.prefixes, t.details.failingPrefix())
+		}
 		if c.failed <= sampledFailures {
 			c.firstFailures = append(c.firstFailures, t)
 		}
@@ -298,20 +359,23 @@ func (x *tuner) best() *candidate {
 }
 
 // isDone reports whether more tuning would gain little. A candidate that is too slow for a recheck gets
-// the whole budget, unless nearly all its runs fail.
+// the whole budget, unless nearly all its runs fail. Its cheaper forms and its rivals have their runs first.
 func (x *tuner) isDone() bool {
 	c := x.best()
+	if !x.takesAtMost(c, instantFailure) && (!c.isCheapened || x.openTrials > 0 || x.rival(c) != nil) {
+		return false
+	}
 	if c.runs >= goodRuns && float64(c.failed) >= goodRate*float64(c.runs) {
 		return true
 	}
-	return x.isQuick(c) && (c.failed >= settledFailures || c.failed >= trustedFailures && x.elapsed() >= usualTuning)
+	return x.takesAtMost(c, quickFailure) && (c.failed >= settledFailures || c.failed >= trustedFailures && x.elapsed() >= usualTuning)
 }
 
-// isQuick reports whether a candidate has so far needed at most quickFailure for each failure.
-func (x *tuner) isQuick(c *candidate) bool {
+// takesAtMost reports whether a candidate has so far needed at most the given time for each failure.
+func (x *tuner) takesAtMost(c *candidate, limit time.Duration) bool {
 	if c.failed == 0 {
 		return false
 	}
 	perRun := float64(x.elapsed()) * c.cost() / x.cost
-	return perRun*float64(c.runs) <= float64(quickFailure)*float64(c.failed)
+	return perRun*float64(c.runs) <= float64(limit)*float64(c.failed)
 }

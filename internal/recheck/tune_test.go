@@ -16,6 +16,9 @@ type form struct {
 	oneIn, akinOneIn uint64
 	runs             int
 	rewrite          func(rng *rand.Rand, maxSteps int) Subject
+	// halvings is how often the cost of its runs has been halved, and cheaper is its cheaper form, or nil.
+	halvings int
+	cheaper  *form
 }
 
 func (f *form) Run(seed uint64) (*Trial, error) {
@@ -26,7 +29,7 @@ func (f *form) Run(seed uint64) (*Trial, error) {
 		t = trialOf(run.WordOK, run.WordViolation)
 	}
 	f.runs++
-	t.Subject, t.Result.Events = f, 100_000
+	t.Subject, t.Result.Events = f, 100_000>>f.halvings
 	return t, nil
 }
 
@@ -43,15 +46,23 @@ func tuneForm(seed uint64, runs time.Duration, f *form) Subject {
 	return tune([]Subject{timed{f, &now}}, found, run.NewOrigin(found.Result, spec.Build{}), b).subject.(timed).Subject
 }
 
-// timed is a subject whose runs, and those of its rewrites, each advance a clock by a second.
+// timed is a subject whose runs, and those of its rewrites, advance a clock by a second for each 100,000 events.
 type timed struct {
 	Subject
 	now *time.Duration
 }
 
 func (s timed) Run(seed uint64) (*Trial, error) {
-	*s.now += time.Second
-	return s.Subject.Run(seed)
+	t, err := s.Subject.Run(seed)
+	*s.now += time.Duration(t.Result.Events) * time.Second / 100_000
+	return t, err
+}
+
+func (s timed) cheaperForms(*rand.Rand, *candidate) []Subject {
+	if cheaper := s.Subject.(*form).cheaper; cheaper != nil {
+		return []Subject{timed{cheaper, s.now}}
+	}
+	return nil
 }
 
 func (s timed) Rewrite(rng *rand.Rand, example *Trial, maxSteps int) Subject {
@@ -195,5 +206,25 @@ func TestFrequentOtherViolationsLeaveTimeForRewrites(t *testing.T) {
 	}
 	if tuneForm(1, 400, f); rewrites < 200 {
 		t.Errorf("%d of 400 runs were rewrites", rewrites)
+	}
+}
+
+// halvingsAmong returns how many halvings 20 searches make in all. Each can make three, to forms that fail on
+// one seed in oneIn.
+func halvingsAmong(oneIn uint64) (n int) {
+	for seed := range uint64(20) {
+		var f *form
+		for halvings := 3; halvings >= 0; halvings-- {
+			f = &form{oneIn: oneIn, rewrite: noRewrite, halvings: halvings, cheaper: f}
+		}
+		f.oneIn = 3
+		n += tuneForm(seed, 800, f).(*form).halvings
+	}
+	return n
+}
+
+func TestTuningFollowsCheaperForms(t *testing.T) {
+	if same, rarer := halvingsAmong(3), halvingsAmong(40); same < 50 || rarer > 0 {
+		t.Errorf("searches have made %d of 60 halvings that keep the rate, and %d that lose it", same, rarer)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/internal/aim"
+	"simulacrum/sim"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )
@@ -74,20 +75,36 @@ func (o *Outcome) ViolationEvent(check string) uint64 {
 	return o.Events
 }
 
-// addAims repeats the run up to its violation, to find the roles and probes that its faults hit.
-// Recording those in the first execution would slow down all passing runs.
-func (o *Outcome) addAims(origin *spec.Origin) {
-	var trail *aim.Trail
-	last := o.ViolationEvent(origin.Check)
+// SetTrail gives Origin the probes that the run has reached and the time of each event, so that it need not
+// repeat the run. Only the commands of this module can record a trail.
+func (o *Outcome) SetTrail(trail *aim.Trail, times []sim.Time) {
+	o.trail = trail
+	o.eventTimes = times
+}
+
+// trailTo returns a trail that reaches at least to an event, and the time of that event. Without SetTrail it
+// repeats the run, since recording a trail in the first execution would slow down all passing runs.
+func (o *Outcome) trailTo(last uint64) (trail *aim.Trail, end time.Duration, err error) {
+	if n := uint64(len(o.eventTimes)); n > 0 {
+		return o.trail, time.Duration(o.eventTimes[min(last, n-1)]), nil
+	}
 	opt := Options{Until: o.Options.Until, ForkAt: o.Options.ForkAt, ForkSeed: o.Options.ForkSeed, Watchdog: o.Options.Watchdog}
 	r, err := o.Repeat(opt, func(r *Run) {
 		trail = aim.Record(r.Sim, o.Setup.TriggerProbes())
 		r.AfterEvent = func() bool { return r.Sim.Events() >= last }
 	})
+	if err != nil {
+		return nil, 0, err
+	}
+	return trail, time.Duration(r.Sim.Now()), nil
+}
+
+// addAims finds the roles and probes that the faults hit before the violation.
+func (o *Outcome) addAims(origin *spec.Origin) {
+	trail, end, err := o.trailTo(o.ViolationEvent(origin.Check))
 	if err != nil { // the aims are only hints, and -check-determinism reports such a run
 		return
 	}
-	end := time.Duration(r.Sim.Now())
 	for _, f := range o.Faults {
 		if f.Count > 0 && f.Start <= end {
 			aimed := trail.AtRoles(trail.AtProbe(f.Fault, f.Start, nil), f.Start, o.Topology, nil)

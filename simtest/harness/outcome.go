@@ -7,6 +7,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/checker/report"
+	"simulacrum/internal/aim"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
@@ -67,6 +68,9 @@ type Outcome struct {
 
 	copied    []string // notes on what Options.Copy and Options.Spans have written
 	unlocated []string // the checks for whose violations Explain found no event
+
+	trail      *aim.Trail // see SetTrail
+	eventTimes []sim.Time
 
 	reached map[string]int64 // how often each probe and event was reached
 	ledger  *ledger
