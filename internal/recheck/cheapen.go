@@ -12,9 +12,9 @@ import (
 	"simulacrum/simtest/spec"
 )
 
-// The steps in this file make a run cheaper, and at best leave its rate unchanged. A random rewrite gets
-// one run, so it would lose most of them. The tuner instead tries each on its best candidate, for long
-// enough to expect several failures.
+// The steps in this file make a run cheaper, but do not raise its failure rate. A random rewrite survives
+// only if its first run fails, which most of these would not. The tuner therefore tries each step on its
+// best candidate, for long enough to expect several failures.
 
 const (
 	// A cut follows a violation by 1/cutMargin of its time, and at least by minCutMargin. The failure

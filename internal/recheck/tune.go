@@ -83,8 +83,8 @@ type tuner struct {
 	cost, firstCost float64
 	// due has a candidate for each run that precedes all others.
 	due []*candidate
-	// cheaper is like due for the cheaper forms of the best candidate, and precedes it. openTrials is the
-	// number of those runs that have no result yet.
+	// cheaper has a candidate for each run of a cheaper form. Those runs come even before the due ones,
+	// and openTrials is the number of them that have no result yet.
 	cheaper    []*candidate
 	openTrials int
 	// elapsed returns the time of all runs.
@@ -143,8 +143,8 @@ func (x *tuner) explore(i int) job {
 	return x.try(parent)
 }
 
-// cheapen schedules the cheaper forms of the best candidate, once its rate is roughly known. It waits for
-// the results of those of an earlier one, which may replace it.
+// cheapen schedules the cheaper forms of the best candidate, once its rate is roughly known. It first waits
+// for the results of earlier forms, since one of them may become the best.
 func (x *tuner) cheapen(best *candidate) {
 	if x.openTrials > 0 || best.isCheapened || best.failed < cheapenAfter || x.takesAtMost(best, instantFailure) {
 		return

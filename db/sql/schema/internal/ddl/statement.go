@@ -77,7 +77,7 @@ type Writer interface {
 	CheckNoOlderLease(version int64) error
 	// RequireNoLeases lets the job's step commit only while no node holds a descriptor lease.
 	RequireNoLeases()
-	// RecordBackfill reports to the session that the job starts a pass over a table's rows.
+	// RecordBackfill reports to the session that the job starts its first pass over a table's rows.
 	RecordBackfill(table catalog.ID)
 }
 

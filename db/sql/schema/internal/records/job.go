@@ -40,7 +40,7 @@ type Job struct {
 	// Resume is the key in the table's primary index at which filling goes on; nil: the beginning. A job
 	// with two passes gives it the prefix of another index (see package steps).
 	Resume keys.Key
-	Rows   int64 // that the current pass has filled
+	Rows   int64 // the number of rows that the job, or its current pass, has been through
 	// MaxRows limits the rows of a backfill step after conflicts, or is 0.
 	MaxRows int  `json:",omitempty"`
 	Valid   bool // its constraints hold for all rows

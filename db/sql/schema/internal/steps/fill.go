@@ -37,7 +37,7 @@ func fillSome(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 	})
 }
 
-// unfilled returns the part of the primary index that a job has not been through yet.
+// unfilled returns the part of the primary index that the job's current pass has not been through yet.
 func unfilled(e *ddl.Statement, t *catalog.Table, j *records.Job) (keys.Span, error) {
 	all := tabledesc.IndexSpan(t, t.Primary())
 	from := j.Resume

@@ -15,7 +15,8 @@ import (
 // second fills the copies.
 //
 // In a job with two passes, Job.Resume has the prefix of the pass's first index instead of that of the
-// primary index. A release with only one pass finds it outside of the table's rows, and starts again.
+// primary index. A release that makes only one pass therefore starts again if it adopts the job, and so
+// does this one with a job of that release.
 
 // pass is one traversal of a table by a backfill.
 type pass struct {
@@ -33,10 +34,10 @@ func currentPass(t *catalog.Table, j *records.Job) pass {
 		}
 	}
 	prefixOf := func(x *catalog.Index) keys.Key { return tabledesc.IndexSpan(t, x).Key }
-	// A new key comes before its copies. It has no duplicates if it contains the old key.
+	// The new key is the first index of its job. It has no duplicates if it contains the old key.
 	hasCopies := len(all) > 1 && all[1].Copy
-	if rows := prefixOf(t.Primary()); !hasCopies || containsKey(all[0], t.Primary()) || j.Resume.HasPrefix(rows) {
-		return pass{indexes: all, prefix: rows}
+	if !hasCopies || containsKey(all[0], t.Primary()) {
+		return pass{indexes: all, prefix: prefixOf(t.Primary())}
 	}
 	if copies := prefixOf(all[1]); j.Resume.HasPrefix(copies) {
 		return pass{indexes: all[1:], prefix: copies}
@@ -63,10 +64,10 @@ func (p pass) run(t *catalog.Table, j *records.Job, step func() error) error {
 	return err
 }
 
-// withPrefix returns k with another prefix, or k itself if it lacks the old one.
+// withPrefix returns k with another prefix, or nil if it lacks the old one.
 func withPrefix(k, old, replacement keys.Key) keys.Key {
 	if !k.HasPrefix(old) {
-		return k
+		return nil
 	}
 	return slices.Concat(replacement, k[len(old):])
 }
