@@ -75,7 +75,7 @@ func (o *Outcome) ViolationEvent(check string) uint64 {
 	return o.Events
 }
 
-// SetTrail gives Origin the probes that the run has reached and the time of each event, so that it need not
+// SetTrail stores the probes that the run has reached and the time of each event, so that Origin need not
 // repeat the run. Only the commands of this module can record a trail.
 func (o *Outcome) SetTrail(trail *aim.Trail, times []sim.Time) {
 	o.trail = trail

@@ -37,7 +37,7 @@ type Job struct {
 	Back bool
 	// Filled says that the rows that were there before it are in its indexes, and have values in its columns.
 	Filled bool
-	// Resume is the key in the table's primary index at which filling goes on; nil: the beginning. A job
+	// Resume is the key in the table's primary index at which filling resumes; nil: the beginning. A job
 	// with two passes gives it the prefix of another index (see package steps).
 	Resume keys.Key
 	Rows   int64 // the number of rows that the job, or its current pass, has been through
