@@ -55,12 +55,18 @@ type finishedTxns []kv.LockUpdate
 // maxFinished bounds the transactions that are remembered as over.
 const maxFinished = 8
 
-// find is what is known of a holder that does not stand in the way of the request: it
-// is over, or was pushed above what is read.
+// isVoidAbort reports whether a transaction has outlived what is known of it. A coordinator whose record is refused
+// before its first lock tries again with a later MinTS, so an abort under the earlier one says nothing of its locks.
+func isVoidAbort(status kv.TxnStatus, known, later kv.TxnMeta) bool {
+	return status == kv.Aborted && known.MinTS.Less(later.MinTS)
+}
+
+// find returns what is known of a holder that does not block the request, or nil. Such a holder
+// is finalized, or has been pushed above the read.
 func (f finishedTxns) find(holder kv.TxnMeta, req *Request, strength kv.LockStrength) *kv.LockUpdate {
 	for i := range f {
 		u := &f[i]
-		if u.Txn.ID != holder.ID {
+		if u.Txn.ID != holder.ID || isVoidAbort(u.Status, u.Txn, holder) {
 			continue
 		}
 		if u.Status.Finalized() || strength == kv.LockNone && u.Txn.Epoch == holder.Epoch && req.ReadTS.Less(u.Txn.WriteTS) {

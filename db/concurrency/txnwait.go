@@ -132,11 +132,14 @@ func (q *TxnWaitQueue) forget(w *waitedFor) {
 	}
 }
 
-// Push lets a push wait, if others wait for the same transaction already: then it
-// would not succeed either. It returns nil if the push is to be evaluated.
+// Push enqueues a push if others already wait for the same transaction, since it would not succeed
+// either. It returns nil if the push must be evaluated.
 func (q *TxnWaitQueue) Push(req *kv.PushTxnRequest) *PushWait {
 	w := q.find(req.Pushee.ID)
 	if w == nil || w.txn == nil || req.Force || req.Type == kv.PushTouch || req.Type == kv.PushSnapshot || outranks(req.Pusher, w.txn.Priority) {
+		return nil
+	}
+	if isVoidAbort(w.txn.Status, w.txn.TxnMeta, req.Pushee) {
 		return nil
 	}
 	return q.Enqueue(req, w.txn)
@@ -235,14 +238,14 @@ func (q *TxnWaitQueue) Update(txn *kv.Txn) {
 	}
 }
 
-// news updates the record and tells those for whom that changes something.
+// news merges txn into the known record, or replaces a void abort by it, and wakes the waiters that it concerns.
 func (q *TxnWaitQueue) news(w *waitedFor, txn *kv.Txn) {
 	if w.txn == nil || w.txn.Status != txn.Status || w.txn.Priority < txn.Priority {
 		for _, x := range w.queries {
 			x.tell()
 		}
 	}
-	if w.txn == nil {
+	if w.txn == nil || isVoidAbort(w.txn.Status, w.txn.TxnMeta, txn.TxnMeta) {
 		w.txn = txn.Clone()
 	} else {
 		w.txn.Update(txn)
