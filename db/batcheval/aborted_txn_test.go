@@ -54,3 +54,23 @@ func TestRollbackOfAbortedRecordRemovesIntents(t *testing.T) {
 		}
 	})
 }
+
+// Others may know the transaction as aborted under its earlier MinTS, and would remove an intent with that one.
+func TestLateCopyOfRefusedBatchWritesNothing(t *testing.T) {
+	withFake(t, func(_ env.Task, f *fake) {
+		refused := anchoredTxn(f.clock.Now())
+		renewed := refused.Clone()
+		renewed.MinTS = f.clock.Now()
+		heartbeat := &kv.HeartbeatTxnRequest{Key: key, Now: renewed.MinTS}
+		if _, err := f.apply(txnBatch(renewed, heartbeat)); err != nil {
+			t.Error(err)
+		}
+		_, err := f.apply(txnBatch(refused, heartbeat, kv.WithSequence(&kv.PutRequest{Key: key, Value: []byte("v")}, 1)))
+		if err == nil || err.Kind != kv.TransactionAborted {
+			t.Errorf("the late copy returned %v", err)
+		}
+		if _, err := f.apply(txnBatch(renewed, heartbeat)); err != nil {
+			t.Errorf("the next heartbeat returned %v", err)
+		}
+	})
+}

@@ -9,6 +9,8 @@ import (
 	"simulacrum/db/rules"
 )
 
+// heartbeatTxn creates a transaction's record or extends its life. It refuses a late copy of a batch from before the
+// coordinator renewed its MinTS, since others may take a lock with the old value for that of an aborted transaction.
 func (ev *evaluation) heartbeatTxn(q *kv.HeartbeatTxnRequest) (kv.Response, error) {
 	txn := ev.Txn
 	rec, err := ev.record(q.Key, txn.ID)
@@ -24,6 +26,9 @@ func (ev *evaluation) heartbeatTxn(q *kv.HeartbeatTxnRequest) (kv.Response, erro
 		made.Status, made.InFlight, made.LockSpans = kv.Pending, nil, nil
 		made.WriteTS = made.WriteTS.Forward(ev.ec.Reads().MinCommit(q.Key, txn.ID))
 		rec = &made
+	}
+	if txn.MinTS.Less(rec.MinTS) {
+		return nil, kv.AbortedError(kv.AbortNoRecord, "its record has a later MinTS")
 	}
 	if !rec.Status.Finalized() {
 		rec.LastHeartbeat = rec.LastHeartbeat.Forward(q.Now)

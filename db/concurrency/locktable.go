@@ -55,10 +55,10 @@ type finishedTxns []kv.LockUpdate
 // maxFinished bounds the transactions that are remembered as over.
 const maxFinished = 8
 
-// isVoidAbort reports whether a transaction has outlived what is known of it. A coordinator whose record is refused
-// before its first lock tries again with a later MinTS, so an abort under the earlier one says nothing of its locks.
-func isVoidAbort(status kv.TxnStatus, known, later kv.TxnMeta) bool {
-	return status == kv.Aborted && known.MinTS.Less(later.MinTS)
+// isVoidAbort reports whether a known abort applies only to an earlier MinTS of the transaction. A coordinator
+// whose record is refused before its first lock tries again with a later MinTS, and keeps its ID.
+func isVoidAbort(status kv.TxnStatus, known, current kv.TxnMeta) bool {
+	return status == kv.Aborted && known.MinTS.Less(current.MinTS)
 }
 
 // find returns what is known of a holder that does not block the request, or nil. Such a holder

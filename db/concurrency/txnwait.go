@@ -238,7 +238,8 @@ func (q *TxnWaitQueue) Update(txn *kv.Txn) {
 	}
 }
 
-// news merges txn into the known record, or replaces a void abort by it, and wakes the waiters that it concerns.
+// news merges txn into the known record, and wakes the waiters that the change concerns. It discards a
+// known abort that applies only to an earlier MinTS.
 func (q *TxnWaitQueue) news(w *waitedFor, txn *kv.Txn) {
 	if w.txn == nil || w.txn.Status != txn.Status || w.txn.Priority < txn.Priority {
 		for _, x := range w.queries {

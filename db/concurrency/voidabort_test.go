@@ -20,12 +20,11 @@ func TestAbortBeforeFirstLockSparesLaterIntents(t *testing.T) {
 	aborted, renewed := renewedTxn()
 	for _, holder := range []*kv.Txn{aborted, renewed} {
 		var lt LockTable
-		lt.TxnUpdated(kv.UpdateOf(aborted, keys.Span{}))
-		lt.AcquireLock(letter(1), holder.TxnMeta, kv.LockExclusive, kv.Unreplicated)
 		g := &LockGuard{req: &Request{Txn: waitTxn(2, 5), Locks: []LockSpan{{keys.Span{Key: letter(1)}, kv.LockExclusive}}}}
-		lt.Scan(g)
-		if waits := g.wait.Kind != WaitNone; waits != (holder == renewed) {
-			t.Errorf("a request waits for the holder %s: %t", holder.TxnMeta, waits)
+		lt.TxnUpdated(kv.UpdateOf(aborted, keys.Span{}))
+		lt.AddDiscovered(g, []kv.Lock{{Key: letter(1), Txn: holder.TxnMeta, Strength: kv.LockIntent, Durability: kv.Replicated}})
+		if waits := lt.Scan(g); waits != (holder == renewed) || waits != (len(g.resolve) == 0) {
+			t.Errorf("at the intent of %s, a request resolves %v, and waits: %t", holder.TxnMeta, g.resolve, waits)
 		}
 	}
 }

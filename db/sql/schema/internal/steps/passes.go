@@ -15,8 +15,8 @@ import (
 // second fills the copies.
 //
 // In a job with two passes, Job.Resume has the prefix of the pass's first index instead of that of the
-// primary index. A release that makes only one pass therefore starts again if it adopts the job, and so
-// does this one with a job of that release.
+// primary index. An unfinished backfill therefore starts again when it moves between this release and one
+// that makes a single pass. A backfill that the other release has finished is not repeated.
 
 // pass is one traversal of a table by a backfill.
 type pass struct {
