@@ -22,6 +22,7 @@ func (g *Generator) isRegionColumn(c *smith.Column) bool {
 // optionalRegion returns the one region that is dropped and added again. No value names it.
 func (g *Generator) optionalRegion() string { return g.opts.Regions[len(g.opts.Regions)-1] }
 
+// createRegions returns the change that gives the database its regions, and the reference an enum of them.
 func (g *Generator) createRegions() *Change {
 	labels := lists.Map(g.opts.Regions, sqltext.Literal)
 	c := physical(&serial.Change{}, `ALTER DATABASE defaultdb PRIMARY REGION "%s"`, g.opts.Regions[0])
@@ -29,7 +30,9 @@ func (g *Generator) createRegions() *Change {
 		c.Statements = append(c.Statements, physical(&serial.Change{}, `ALTER DATABASE defaultdb ADD REGION "%s"`, region).Statements...)
 	}
 	first := &c.Statements[0]
-	first.Physical, first.Reference = false, fmt.Sprintf("CREATE TYPE %s AS ENUM (%s)", regionTypeName, strings.Join(labels, ", "))
+	first.Physical = false
+	// The set-up repeats a statement whose outcome is unknown, and the database accepts this one twice.
+	first.Reference = fmt.Sprintf("DO $$ BEGIN CREATE TYPE %s AS ENUM (%s); EXCEPTION WHEN duplicate_object THEN NULL; END $$", regionTypeName, strings.Join(labels, ", "))
 	return c
 }
 
