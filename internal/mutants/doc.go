@@ -94,7 +94,7 @@
 //
 // # Measuring keep and recheck
 //
-//	go run ./internal/mutants -dir internal/mutants/patches -recheck -only second-half -choose patch -timeout 15m -budget 140s -jobs 1
+//	go run ./internal/mutants -dir internal/mutants/patches -recheck -only second-half -choose patch -timeout 15m -budget 5m -jobs 1
 //
 // It sweeps each mutant, and starts again without a scenario that ends the sweep before its twentieth run;
 // -sweeps-only stops there. It keeps the catch, applies unrelated.patch, and rechecks the kept file with
