@@ -55,7 +55,7 @@ func TestRollbackOfAbortedRecordRemovesIntents(t *testing.T) {
 	})
 }
 
-// Others may know the transaction as aborted under its earlier MinTS, and would remove an intent with that one.
+// Others may know the transaction as aborted under its earlier MinTS, and would remove an intent with that MinTS.
 func TestLateCopyOfRefusedBatchWritesNothing(t *testing.T) {
 	withFake(t, func(_ env.Task, f *fake) {
 		refused := anchoredTxn(f.clock.Now())

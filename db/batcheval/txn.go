@@ -10,7 +10,7 @@ import (
 )
 
 // heartbeatTxn creates a transaction's record or extends its life. It refuses a late copy of a batch from before the
-// coordinator renewed its MinTS, since others may take a lock with the old value for that of an aborted transaction.
+// coordinator renewed its MinTS, because other requests may treat an intent with the old MinTS as aborted.
 func (ev *evaluation) heartbeatTxn(q *kv.HeartbeatTxnRequest) (kv.Response, error) {
 	txn := ev.Txn
 	rec, err := ev.record(q.Key, txn.ID)

@@ -42,8 +42,8 @@ func (l *heartbeater) Send(t env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
 	return l.next.Send(t, ba)
 }
 
-// writeRecord implements kv.Header.RecordFirst. No lock has the MinTS before the first one, so a
-// refusal by a new leaseholder is overcome with a later one. Other errors are left to the heartbeats.
+// writeRecord implements kv.Header.RecordFirst. Until the first lock is written, it can retry a
+// refused record with a later MinTS. Other errors are left to the heartbeats.
 func (l *heartbeater) writeRecord(t env.Task, ba *kv.BatchRequest, first bool) {
 	l.recorded = ba.Txn.ID
 	for {

@@ -31,7 +31,7 @@ func (g *Generator) createRegions() *Change {
 	}
 	first := &c.Statements[0]
 	first.Physical = false
-	// The set-up repeats a statement whose outcome is unknown, and the database accepts this one twice.
+	// The set-up may repeat PRIMARY REGION, which the database accepts, so the reference's statement must be idempotent.
 	first.Reference = fmt.Sprintf("DO $$ BEGIN CREATE TYPE %s AS ENUM (%s); EXCEPTION WHEN duplicate_object THEN NULL; END $$", regionTypeName, strings.Join(labels, ", "))
 	return c
 }
