@@ -36,12 +36,14 @@ type prefix struct {
 	events uint64
 }
 
+// failingPrefix returns the run up to the margin after its violation.
 func (d *runDetails) failingPrefix() prefix {
 	until := (d.violatedAt + max(d.violatedAt/cutMargin, minCutMargin)).Round(10 * time.Millisecond)
 	events, _ := slices.BinarySearch(d.times, sim.Time(until))
 	return prefix{until, uint64(events)}
 }
 
+// inOrder returns a copy of the prefixes, the shortest first.
 func inOrder(prefixes []prefix) []prefix {
 	return slices.SortedFunc(slices.Values(prefixes), func(a, b prefix) int { return cmp.Compare(a.until, b.until) })
 }
@@ -53,7 +55,8 @@ func bestCut(failures []prefix, wholeCost float64) (until time.Duration) {
 	best := minGain * float64(len(failures)) / wholeCost
 	for i := 1; i < len(failures); i++ {
 		if score := float64(i+1) / costOf(failures[i].events); score > best {
-			best, until = score, failures[i].until
+			best = score
+			until = failures[i].until
 		}
 	}
 	return until
@@ -101,8 +104,11 @@ func (w *rewriter) compress() {
 	moved := func(t time.Duration) time.Duration { return t - half(max(0, min(t, to)-from)) }
 	w.plan.Faults = slices.DeleteFunc(w.plan.Faults, func(f nemesis.Fault) bool { return !aim.CanVary(f) })
 	w.changeAll(func(f *nemesis.Fault) {
-		f.At.T, f.At.After = moved(f.At.T), moved(f.At.After)
-		f.For, f.Every, f.Stagger = half(f.For), half(f.Every), half(f.Stagger)
+		f.At.T = moved(f.At.T)
+		f.At.After = moved(f.At.After)
+		f.For = half(f.For)
+		f.Every = half(f.Every)
+		f.Stagger = half(f.Stagger)
 	})
 	w.spec.Faults.To = spec.Duration(moved(to))
 	w.spec.Duration = spec.Duration(moved(time.Duration(w.spec.Duration)))

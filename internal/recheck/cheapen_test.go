@@ -80,7 +80,7 @@ func TestRemovedClientsLeaveThePlan(t *testing.T) {
 	}
 }
 
-// Compressing a plan moves the cut, but the system takes as long to react as before.
+// A compressed plan has an earlier cut, but does not make the system react any faster.
 func TestCutLeavesAMarginAfterMostFailures(t *testing.T) {
 	failures := []prefix{{until: 9 * time.Second}, {until: time.Second}, {until: 5 * time.Second}}
 	for _, c := range [][2]time.Duration{{0, 0}, {4 * time.Second, 5 * time.Second}, {8 * time.Second, 8 * time.Second}} {

@@ -81,7 +81,7 @@ type tuner struct {
 	planned      uint64
 	// cost is that of all runs, and firstCost that of the stored one.
 	cost, firstCost float64
-	// due has a candidate for each run that precedes all others.
+	// due has a candidate for each run that precedes the next rewrite.
 	due []*candidate
 	// cheaper has a candidate for each run of a cheaper form. Those runs come even before the due ones,
 	// and openTrials is the number of them that have no result yet.

@@ -228,3 +228,18 @@ func TestTuningFollowsCheaperForms(t *testing.T) {
 		t.Errorf("searches have made %d of 60 halvings that keep the rate, and %d that lose it", same, rarer)
 	}
 }
+
+func TestPromisingCandidateWithFewRunsIsARival(t *testing.T) {
+	x := &tuner{failure: keptFailure(), firstCost: costOf(100_000)}
+	for _, counts := range [][3]int{{100_000, 100, 30}, {20_000, 6, 1}} { // events, runs and failures
+		c := x.newCandidate(nil, &Trial{Result: &run.Result{Events: uint64(counts[0])}})
+		c.runs, c.events, c.failed = counts[1], uint64(counts[0]*counts[1]), counts[2]
+		x.candidates = append(x.candidates, c)
+		x.failed += c.failed
+		x.cost += float64(c.runs) * c.cost()
+	}
+	known, cheap := x.candidates[0], x.candidates[1]
+	if x.rival(known) != cheap || x.rival(cheap) != nil {
+		t.Errorf("the scores are %v and %v, but the cheap candidate is not the only rival", x.score(known, 0), x.score(cheap, 0))
+	}
+}

@@ -61,7 +61,7 @@ const writesPerStep = 3
 func (tr *Trial) Writes(c *Change, step string) []TrialWrite {
 	w := tr.writerDuring(c)
 	if c != nil && c.Kind == tr.change.name && tr.hasTwins {
-		return w.twinWrites(step) // other writes would repair the entries
+		return w.twinWrites(step) // other writes could repair the entries
 	}
 	var steps []string
 	if c != nil {
