@@ -20,7 +20,7 @@ import (
 // Use only the first half to improve recheck, so that the second can measure it.
 const (
 	recheckFirstHalf  = "C03,C04,C12,C15,C16,D08,E13,F09,H13,I03,I07,I11,M14,M17,M24"
-	recheckSecondHalf = "C07,D01,D03,D18,E02,E05,E17,F03,F17,G04,M43,M48,M52,M79,Q42"
+	recheckSecondHalf = "C07,D01,D03,E02,E05,E17,F03,F17,G04,J18,M43,M48,M52,M79,Q42"
 )
 
 // An answer "gone" counts if it takes at most goneLimit of processor time. recheckBudget is less, because
