@@ -11,8 +11,10 @@ import (
 // termPart is the part of a table's rows that are taken to have a term: statistics do not tell.
 const termPart = 0.01
 
-// inverted offers the plan that looks one term up in an inverted index, and checks all conditions on the rows that have it. A row has one
-// entry for a term at most, so none comes twice.
+// inverted offers the plan that looks one term up in an inverted index, and checks all conditions on
+// the rows that have it. A row has at most one entry for a term, so none is returned twice.
+// The estimate of the output is the memo's, even if it exceeds that of the scan. Otherwise it would
+// depend on the chosen index, and a further condition could raise it.
 func (s *scanner) inverted(ix *catalog.Index, to *slot) {
 	if s.e.NoJoin || !s.o.on("ConstrainScan") || !s.o.on("IndexJoin") && s.e.Index == 0 {
 		return
@@ -43,7 +45,7 @@ func (s *scanner) inverted(ix *catalog.Index, to *slot) {
 			n.Spans = append(n.Spans, plan.Span{Start: prefix, End: prefix})
 		}
 	}
-	to.offer(s.computed(r, r.joined(n, r.withStored(s.on), to.n.rows, min(p.Rows, n.B.Rows))))
+	to.offer(s.computed(r, r.joined(n, r.withStored(s.on), to.n.rows, p.Rows)))
 }
 
 // contained is a value whose terms a column has in every row that fulfils a condition; nil if the condition tells of none. The
