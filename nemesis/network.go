@@ -446,3 +446,25 @@ func (m Model) deadByResets(x force) []cut {
 	}
 	return all
 }
+
+// Resets returns, by name, the times at which the plan resets a client's connections to a node.
+// It leaves out faults that wait for a probe, so it is meant for the result of Happened.
+func (p *Plan) Resets(m Model) map[string][]time.Duration {
+	nodes := names(m.Topology.All())
+	hasNode := func(side []string) bool { return len(without(side, nodes)) < len(side) }
+	times := map[string][]time.Duration{}
+	for _, f := range p.Faults {
+		if f.Kind != Reset || f.At.Probe != "" {
+			continue
+		}
+		near, far := m.Topology.group(f.Who[0], true), m.farSide(&force{Fault: f})
+		for _, client := range names(m.Topology.Clients) {
+			if slices.Contains(near, client) && hasNode(far) || slices.Contains(far, client) && hasNode(near) {
+				for _, span := range f.spans(f.At.T, m.End) {
+					times[client] = append(times[client], span[0])
+				}
+			}
+		}
+	}
+	return times
+}
