@@ -4,7 +4,7 @@
 //
 //	[]Txn ─▶ versions of each key, by commit timestamp
 //	          ├─ upwards:   each read found the newest versions at its timestamp; a span had as many keys as there were
-//	          ├─ downwards: nothing that was answered before a transaction began lies above it (no stale reads)
+//	          ├─ downwards: no version that a client had written or read before a transaction began lies above it (no stale reads)
 //	          └─ what contradicts goes to package graph, which finds the cycle and names it
 //
 // The order of commit timestamps is the witness: if every transaction fits into it, they are serializable, phantoms

@@ -166,7 +166,7 @@ func (j *judgement) upwards() {
 	}
 }
 
-// read checks that a read found the newest versions at its timestamp.
+// read checks that a read found the newest versions at its timestamp, and records it in them.
 func (j *judgement) read(i int32, r *Read, mine []written, there counter, live []bool) {
 	t, ts := &j.table, j.txns[i].readTS(r)
 	j.reads++
@@ -179,8 +179,10 @@ func (j *judgement) read(i int32, r *Read, mine []written, there counter, live [
 		switch {
 		case row.Absent && (v == nil || v.deleted):
 			v.noteRead(i, r)
+			j.noteExposed(v, i)
 		case !row.Absent && v != nil && v.ts == row.TS && !v.deleted:
 			v.noteRead(i, r)
+			j.noteExposed(v, i)
 			if !t.lives[k].unsure {
 				counted++
 			}
@@ -251,86 +253,6 @@ func writer(l *life, ts history.Timestamp) int32 {
 		}
 	}
 	return -1
-}
-
-// downwards finds transactions that lie below what was answered before they began, and touch it.
-func (j *judgement) downwards() {
-	t := &j.table
-	ends := newEarliest(len(t.names))
-	next := len(j.snapshots) - 1
-	checkSnapshotsFrom := func(ts history.Timestamp) {
-		for ; next >= 0 && j.snapshots[next].TS.Compare(ts) >= 0; next-- {
-			j.staleRead(j.snapshots[next].txn, j.snapshots[next].Read, ends)
-		}
-	}
-	for to := len(j.order); to > 0; {
-		from := to - 1
-		for from > 0 && j.txns[j.order[from-1]].TS == j.txns[j.order[to-1]].TS {
-			from--
-		}
-		group := j.order[from:to]
-		to = from
-		checkSnapshotsFrom(j.txns[group[0]].TS)
-		for _, i := range group {
-			j.stale(i, ends)
-		}
-		for _, i := range group {
-			for _, w := range final(&j.txns[i]) {
-				ends.lower(int(t.ids[w.Key]), j.txns[i].End)
-			}
-		}
-	}
-	checkSnapshotsFrom(history.Timestamp{})
-}
-
-// stale checks the writes of a transaction, and its reads at the commit timestamp. ends has, for each
-// key, the earliest acknowledgement of a version above that timestamp.
-func (j *judgement) stale(i int32, ends *earliest) {
-	x := &j.txns[i]
-	for _, w := range final(x) {
-		k := int(j.table.ids[w.Key])
-		j.staleSpan(i, x.TS, x.Begin, k, k+1, ends)
-	}
-	for a := range x.Reads {
-		if r := &x.Reads[a]; x.readTS(r) == x.TS {
-			j.staleRead(i, r, ends)
-		}
-	}
-}
-
-func (j *judgement) staleRead(i int32, r *Read, ends *earliest) {
-	if j.o.SkewExceeded {
-		return
-	}
-	t, x := &j.table, &j.txns[i]
-	ts, begin := x.readTS(r), x.Begin
-	if x.Level == ReadCommitted {
-		begin = max(begin, r.Begin)
-	}
-	if r.End != "" && !r.Some {
-		from, to := t.span(r)
-		j.staleSpan(i, ts, begin, from, to, ends)
-		return
-	}
-	for b := range r.Rows {
-		k := int(t.ids[r.Rows[b].Key])
-		j.staleSpan(i, ts, begin, k, k+1, ends)
-	}
-}
-
-// staleSpan looks for a version above ts, among the keys [from, to), that was acknowledged before begin.
-func (j *judgement) staleSpan(i int32, ts history.Timestamp, begin int64, from, to int, ends *earliest) {
-	if j.txns[i].Stale || len(j.wrong) >= mostWrong || ends.least(from, to) >= begin {
-		return
-	}
-	for k := from; k < to; k++ {
-		for _, v := range j.table.lives[k].versions {
-			if v.txn >= 0 && v.ts.Compare(ts) > 0 && j.txns[v.txn].End < begin {
-				j.contradict(i, v.txn, int32(k), "the first accessed %s after the second had returned, but has an earlier timestamp (stale)")
-				return
-			}
-		}
-	}
 }
 
 func (j *judgement) contradict(i, with, key int32, text string) {

@@ -12,6 +12,9 @@ type version struct {
 	ts      history.Timestamp
 	txn     int32 // -1: its writer was not observed
 	deleted bool
+	// exposed is set if a read of the present returned the version. Of those, exposedBy ended first.
+	exposed   bool
+	exposedBy int32
 	// read is the first read that returned the version, or nil; reader is its transaction.
 	reader int32
 	read   *Read
