@@ -74,6 +74,15 @@ type ReadTimer interface {
 	BeforeRead()
 }
 
+// LevelReader is a Follower that can follow the queries that Read reports where isolation levels are
+// honored. With any other Follower, those use a transaction there.
+type LevelReader interface {
+	// AcceptsLevels reports whether it can at present.
+	AcceptsLevels() bool
+	// SetReadLevel is called before Read, with the level of the session.
+	SetReadLevel(level kv.Isolation)
+}
+
 // Injector is a Follower that also changes what its connection does, in order to test the client.
 type Injector interface {
 	Follower

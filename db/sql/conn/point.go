@@ -14,18 +14,21 @@ import (
 )
 
 // allowsPointReads reports whether the session may read a row without a transaction. Such a read has no
-// priority and no fixed timestamp. It reports no isolation level either, which a Follower needs where
-// levels are mixed.
+// priority and no fixed timestamp. Where levels are mixed, a Follower must be a LevelReader.
 func (c *Conn) allowsPointReads() bool {
 	if modes := c.vars.Modes(); modes.Historical || modes.Priority == "high" {
 		return false
 	}
-	return !c.s.cfg.Isolation.Honor || c.s.cfg.Publish != nil && c.observed.follower == nil
+	if !c.s.cfg.Isolation.Honor {
+		return true
+	}
+	reader, ok := c.observed.follower.(LevelReader)
+	return c.s.cfg.Publish != nil && (c.observed.follower == nil || ok && reader.AcceptsLevels())
 }
 
 // runPoint runs a point read without a transaction. The leaseholder returns the newest committed
 // version of the row, which is correct at every isolation level. ok is false if the statement needs a
-// transaction after all; the client has been sent nothing in that case.
+// transaction after all; the client and the Follower have been sent no result in that case.
 func (c *Conn) runPoint(t env.Task, s *portal.Statement, args []types.Datum) (ok bool, err error) {
 	if s.Point == nil || c.schema.stale || s.Stamp != c.stamp() || len(args) < len(s.Prepared.Params) || !c.s.uncontended(s.Prepared) {
 		return false, nil
@@ -45,6 +48,9 @@ func (c *Conn) runPoint(t env.Task, s *portal.Statement, args []types.Datum) (ok
 		return false, nil
 	case c.activity.canceled:
 		return true, errCanceled
+	}
+	if f, ok := c.observed.follower.(LevelReader); ok && c.s.cfg.Isolation.Honor {
+		f.SetReadLevel(c.isolation())
 	}
 	if f := c.observed.follower; f != nil {
 		f.Read(key, get, at, c.observed.statements)

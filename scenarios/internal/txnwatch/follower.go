@@ -41,6 +41,7 @@ type Follower struct {
 	readAt          sim.Time // when the last read without a transaction began
 	inBlock         bool     // at its last statement; otherwise the gateway retries by itself
 	readEvent       uint64
+	readLevel       observed.Level
 	statement       runningStatement
 	races           *race.Connection // see tracked
 }
@@ -86,12 +87,19 @@ func (f *Follower) BeforeRead() {
 	f.readEvent = f.recorder.Sim.Events()
 }
 
-// Read implements conn.Follower. It records a whole transaction.
+// AcceptsLevels implements conn.LevelReader. A search for races needs the snapshots of a transaction.
+func (f *Follower) AcceptsLevels() bool { return f.races == nil }
+
+// SetReadLevel implements conn.LevelReader.
+func (f *Follower) SetReadLevel(level kv.Isolation) { f.readLevel = levelOf(level) }
+
+// Read implements conn.Follower. It records a whole transaction at the level of SetReadLevel.
 func (f *Follower) Read(key keys.Key, r *kv.GetResponse, at hlc.Timestamp, statements []conn.Statement) {
 	if f.beginAt(f.readAt, f.readEvent) == nil {
 		return
 	}
 	f.txn.TS = history.Timestamp{Wall: at.Wall, Logical: at.Logical}
+	f.txn.Level = f.readLevel
 	if f.tracked() {
 		f.races.NoteBatch()
 	}

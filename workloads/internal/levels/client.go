@@ -121,13 +121,15 @@ func (x *txn) usePhase() {
 	bodies[i]()
 }
 
-// runRound reports whether the connection is still usable. Bookings and seats come in addition to
-// the phases, so that those keep their share of a run.
+// runRound reports whether the connection is still usable. Bookings, seats and polls come in addition
+// to the phases, so that those keep their share of a run.
 func (c *client) runRound() bool {
 	var extra func(*txn)
 	switch c.roundNumber() % 8 {
 	case 0:
 		extra = (*txn).useBookings
+	case 2, 6:
+		extra = (*txn).pollRows
 	case 4:
 		extra = (*txn).useSeats
 	}

@@ -160,6 +160,15 @@ func (x *txn) useSeats() {
 	}
 }
 
+// pollRows reads single rows of a table without a block, as the gateway can do without a transaction
+// from the second query on. Some parents are missing. The gateways' observer judges the results.
+func (x *txn) pollRows() {
+	table := x.oneOf("balance FROM accounts", "note FROM parents", "on_duty FROM roster", "n FROM careless")
+	for range 3 {
+		x.query("SELECT %s WHERE id = %d", table, x.Rand.IntN(2))
+	}
+}
+
 // useRoster takes one of two people off duty if the other is on duty. It locks the other's row but
 // does not write it, so only that lock prevents a write skew.
 func (x *txn) useRoster() {
