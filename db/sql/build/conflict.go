@@ -134,21 +134,15 @@ func sameIDs(a, b []catalog.ColumnID) bool {
 	return in(a, b) && in(b, a)
 }
 
-// implied reports whether the statement's predicate has all conjuncts of a partial index's. Both are
+// implied reports whether the statement's predicate implies that of a partial index. Both are
 // normalized equally often, because a second pass can simplify an expression further.
 func (m *mutator) implied(e tree.Expr, pred string) bool {
 	given, row := m.targetConditions(e)
-	for _, c := range m.b.f.Conds(m.b.stored(inPredicate, pred, row, types.BoolType)) {
-		text := memo.Text(c.X)
-		if !slices.ContainsFunc(given, func(g memo.Cond) bool { return memo.Text(g.X) == text }) {
-			return false
-		}
-	}
-	return true
+	return given.Imply(m.b.f.Conds(m.b.stored(inPredicate, pred, row, types.BoolType)))
 }
 
 // targetConditions builds the WHERE clause of a conflict target, and returns the row that it reads.
-func (m *mutator) targetConditions(e tree.Expr) ([]memo.Cond, []column) {
+func (m *mutator) targetConditions(e tree.Expr) (memo.Conds, []column) {
 	row := m.row(m.spec.Insert)
 	for i := range row {
 		row[i].table = m.alias

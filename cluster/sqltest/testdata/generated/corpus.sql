@@ -356,3 +356,72 @@ INSERT INTO listed VALUES ('{1}'); INSERT INTO relisted TABLE listed; UPDATE lis
 -- A time zone that starts with a colon names a file.
 SET timezone = '::1'
   => error 22023
+
+-- Stored expressions have no parameters.
+CREATE TABLE parameterized (a int CHECK ($1 > 0)) PARTITION BY RANGE (a)
+  => error 42P02
+CREATE TABLE parameterized (a int) PARTITION BY RANGE ((a + $1))
+  => error 42P02
+CREATE TABLE parameterized (a int DEFAULT $1) PARTITION BY RANGE (a)
+  => error 42P02
+CREATE DOMAIN parameterized AS int CHECK (VALUE > $1)
+  => error 42P02
+
+-- The arbiters of ON CONFLICT are all indexes whose predicates follow from its own.
+CREATE TABLE arbitrated (a int, b int); CREATE UNIQUE INDEX ON arbitrated (a) WHERE b > 0; CREATE UNIQUE INDEX ON arbitrated (a) WHERE b < 11
+INSERT INTO arbitrated VALUES (1, 0)
+INSERT INTO arbitrated VALUES (1, 0) ON CONFLICT (a) WHERE b > 0 AND b < 9 DO NOTHING
+INSERT INTO arbitrated VALUES (1, 0) ON CONFLICT (a) WHERE b > 0 AND b < 12 DO NOTHING
+  => error 23505
+INSERT INTO arbitrated VALUES (1, -1) ON CONFLICT (a) WHERE b IN (-1, -2) DO UPDATE SET b = excluded.b RETURNING b
+  => b: -1
+INSERT INTO arbitrated VALUES (1, 0) ON CONFLICT (a) WHERE b <> 5 DO NOTHING
+  => error 42P10
+
+-- The settings of PL/pgSQL.
+DO $$ BEGIN END $$; SET plpgsql.extra_warnings = 'too_many_rows, shadowed_variables'; SHOW plpgsql.extra_warnings
+  => plpgsql.extra_warnings: too_many_rows, shadowed_variables
+SET plpgsql.extra_errors = 'too_few_rows'; SHOW plpgsql.extra_errors
+  != plpgsql.extra_errors: too_few_rows
+SET plpgsql.extra_errors = 'none'; RESET plpgsql.extra_warnings; RESET plpgsql.extra_errors
+
+-- ctid can belong to an outer query, and a view has none.
+CREATE TABLE repeated (k int PRIMARY KEY, v int); CREATE VIEW repeated_values AS SELECT v FROM repeated
+INSERT INTO repeated VALUES (1, 7), (2, 7), (3, 8)
+DELETE FROM repeated a WHERE EXISTS (SELECT FROM repeated b WHERE b.v = a.v AND b.ctid < a.ctid) RETURNING k
+  => k: 2
+DELETE FROM repeated a WHERE missing.ctid = a.ctid
+  => error 42P01
+DELETE FROM repeated USING repeated_values w WHERE w.ctid IS NULL
+  != error 0A000
+
+-- The catalog lists user-defined operators, casts and aggregates.
+CREATE TYPE weight AS (grams int)
+CREATE FUNCTION heavier(weight, weight) RETURNS weight STRICT RETURN ROW(greatest($1.grams, $2.grams))::weight
+CREATE FUNCTION grams(weight) RETURNS int RETURN $1.grams
+CREATE OPERATOR | (LEFTARG = weight, RIGHTARG = weight, FUNCTION = heavier)
+CREATE OPERATOR @ (RIGHTARG = weight, FUNCTION = grams)
+CREATE AGGREGATE heaviest(weight) (SFUNC = heavier, STYPE = weight, FINALFUNC = grams, INITCOND = '(0)')
+CREATE AGGREGATE largest(int) (SFUNC = int4larger, STYPE = int)
+CREATE CAST (weight AS int) WITH FUNCTION grams(weight) AS ASSIGNMENT
+CREATE CAST (text AS weight) WITH INOUT
+SELECT oprname, oprkind, oprleft::regtype, oprright::regtype, oprresult::regtype FROM pg_operator WHERE oprright = 'weight'::regtype ORDER BY 1
+  => oprname|oprkind|oprleft|oprright|oprresult: @|l|-|weight|integer; ||b|weight|weight|weight
+SELECT castsource::regtype, casttarget::regtype, castcontext, castmethod FROM pg_cast WHERE 'weight'::regtype IN (castsource, casttarget) ORDER BY 3
+  => castsource|casttarget|castcontext|castmethod: weight|integer|a|f; text|weight|e|i
+SELECT proname, aggtranstype::regtype, agginitval FROM pg_aggregate JOIN pg_proc p ON p.oid = aggfnoid WHERE proname IN ('heaviest', 'largest') ORDER BY 1
+  => proname|aggtranstype|agginitval: heaviest|weight|(0); largest|integer|NULL
+
+-- A text search trigger checks its arguments for each row.
+CREATE TABLE searched (body text, config regconfig, words tsvector)
+CREATE TRIGGER indexes BEFORE INSERT ON searched FOR EACH ROW EXECUTE FUNCTION tsvector_update_trigger_column(words, config, body)
+INSERT INTO searched VALUES ('flying cats', 'english') RETURNING words
+  => words: 'cat':2 'fli':1
+INSERT INTO searched VALUES ('flying cats', NULL)
+  => error 22004
+CREATE OR REPLACE TRIGGER indexes BEFORE INSERT ON searched FOR EACH ROW EXECUTE FUNCTION tsvector_update_trigger(words, 'pg_catalog.simple', body)
+INSERT INTO searched VALUES ('flying cats') RETURNING words
+  => words: 'cats':2 'flying':1
+CREATE OR REPLACE TRIGGER indexes AFTER INSERT ON searched FOR EACH ROW EXECUTE FUNCTION tsvector_update_trigger(words, 'pg_catalog.simple', body)
+INSERT INTO searched VALUES ('flying cats')
+  != error 39P01

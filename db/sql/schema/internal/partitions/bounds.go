@@ -156,7 +156,7 @@ func rangeBound(e *ddl.Statement, list []tree.Expr, keyTypes []*types.Type) (val
 // boundLiteral evaluates a value of a bound, and returns it as PostgreSQL prints it in UTC.
 func boundLiteral(e *ddl.Statement, x tree.Expr, t *types.Type) (string, error) {
 	if sqltext.CheckStorable(x, "partition bound", false) != nil {
-		return "", sqlstate.New(sqlstate.FeatureNotSupported, "cannot use a column, subquery or aggregate in partition bound expression").At(x.Position())
+		return "", sqlstate.New(sqlstate.FeatureNotSupported, "cannot use a column, parameter, subquery or aggregate in partition bound expression").At(x.Position())
 	}
 	q, err := sqltext.ParseSelect("SELECT " + sqltext.AssignmentCast(tree.String(x), t))
 	if err == nil {

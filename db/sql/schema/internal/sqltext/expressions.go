@@ -165,7 +165,8 @@ func NamesIn(q *tree.Select) []string {
 // Storable fails if an expression has a part that needs a query around it: a column, a subquery, an aggregate or a window function.
 func Storable(x tree.Expr, where string) error { return CheckStorable(x, where, false) }
 
-// CheckStorable fails if an expression that a descriptor is to keep has a part that makes no sense there. columns says whether it may name columns.
+// CheckStorable returns an error if an expression cannot be stored in a descriptor, as with a
+// subquery or a parameter. where names the clause, and columns says whether it may name columns.
 func CheckStorable(x tree.Expr, where string, columns bool) error {
 	var err *sqlstate.Error
 	fail := func(code sqlstate.Code, format string, at int) {
@@ -177,6 +178,8 @@ func CheckStorable(x tree.Expr, where string, columns bool) error {
 		switch n := n.(type) {
 		case *tree.Subquery, *tree.Select:
 			fail(sqlstate.InvalidColumnReference, "variable sub-expressions are not allowed in %s", 0)
+		case *tree.Param:
+			fail(sqlstate.UndefinedParameter, "parameters are not allowed in %s", n.Position())
 		case *tree.ColumnRef:
 			if !columns {
 				fail(sqlstate.InvalidColumnReference, "variable sub-expressions are not allowed in %s", n.Position())
