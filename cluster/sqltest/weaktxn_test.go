@@ -160,6 +160,33 @@ func TestTimestampOracle(t *testing.T) {
 	})
 }
 
+// A snapshot that is taken without the oracle may be ahead of the oracle's clock. A later transaction
+// must not read below it, so the reader publishes it, or waits until all clocks have passed it.
+func TestReaderPublishesItsOwnSnapshot(t *testing.T) {
+	for _, answers := range [][]bool{{true}, {false, true}, {false, false}} {
+		runTxnScript(t, "", func(s txnScript) {
+			asked := 0
+			s.db = s.interceptedDB(func(ba *kv.BatchRequest) *kv.BatchResponse {
+				if ba.Txn != nil {
+					return nil
+				}
+				asked++
+				if asked <= len(answers) && answers[asked-1] {
+					return nil
+				}
+				return kv.ErrorResponse(kv.Errorf(kv.Timeout, "no oracle"))
+			})
+			reader := s.begin(kv.ReadCommitted)
+			_, err := reader.Get(s.task, weakKeyA)
+			s.ok(err, reader.Commit(s.task))
+			waited := reader.ReadTimestamp().Add(s.clock.MaxOffset()).LessEq(s.clock.Now())
+			if asked != len(answers) || waited == answers[len(answers)-1] {
+				s.Errorf("the oracle answers %v: it was asked %d times, and the commit waited: %t", answers, asked, waited)
+			}
+		})
+	}
+}
+
 // A statement skips a row that was deleted after its snapshot. Its transaction must then commit after
 // that deletion, also if the deletion's timestamp is ahead of the clocks. Otherwise a parent could be
 // deleted at a timestamp at which its children still exist.

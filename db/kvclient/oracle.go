@@ -58,13 +58,14 @@ func (s *Txns) Publish(t env.Task, commit hlc.Timestamp) bool {
 }
 
 // newSnapshot returns a timestamp that is at least floor, and above all published commits.
-func (s *Txns) newSnapshot(t env.Task, floor hlc.Timestamp) (hlc.Timestamp, *kv.Error) {
+// isPublished reports whether later snapshots are certain to be at or above it.
+func (s *Txns) newSnapshot(t env.Task, floor hlc.Timestamp) (_ hlc.Timestamp, isPublished bool, _ *kv.Error) {
 	if err := s.awaitClock(t, floor); err != nil {
-		return hlc.Timestamp{}, err
+		return hlc.Timestamp{}, false, err
 	}
 	limit := s.clock.Now().Add(s.clock.MaxOffset())
 	if ts, ok := s.askOracle(t); ok {
-		return ts, nil
+		return ts, true, nil
 	}
-	return limit, s.awaitClock(t, limit)
+	return limit, false, s.awaitClock(t, limit)
 }

@@ -52,14 +52,18 @@ func (c *coordinator) ReadLatest(t env.Task) *kv.Error {
 }
 
 // refreshSnapshot takes a new snapshot if one is due. It is above the transaction's locks, so it
-// includes whatever their previous holders committed.
+// includes whatever their previous holders committed. One that is not the oracle's may show a commit
+// that is not published yet, so the transaction's own commit has to publish it.
 func (l *weakSender) refreshSnapshot(t env.Task) *kv.Error {
 	if !l.stale {
 		return nil
 	}
-	ts, err := l.c.s.newSnapshot(t, l.c.txn.WriteTS)
+	ts, isPublished, err := l.c.s.newSnapshot(t, l.c.txn.WriteTS)
 	if err != nil {
 		return err
+	}
+	if isPublished {
+		l.published = ts
 	}
 	l.c.s.p.Probe(rules.StatementSnapshot)
 	l.readAt(ts)
@@ -182,11 +186,11 @@ func (l *weakSender) createRecord(t env.Task, part *kv.BatchRequest, txn *kv.Txn
 }
 
 // commit sends the EndTxn of ba by itself, at a new timestamp. Snapshots that were taken before the
-// commit then exclude the transaction, even if they have not met its intents.
+// commit then exclude the transaction, even if they have not met its intents. A transaction without
+// locks commits at its snapshot.
 func (l *weakSender) commit(t env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
 	end := serial(with(ba, ba.Requests[len(ba.Requests)-1:]))
 	if !ba.Txn.IsLocking() {
-		l.published = l.c.txn.ReadTS
 		return l.forward(t, end, ba.Txn)
 	}
 	l.c.s.p.Probe(rules.CommitAboveSnapshot)
