@@ -4,11 +4,13 @@
 //
 //	[]Txn ─▶ versions of each key, by commit timestamp
 //	          ├─ upwards:   each read found the newest versions at its timestamp; a span had as many keys as there were
-//	          ├─ downwards: no version that a client had written or read before a transaction began lies above it (no stale reads)
+//	          ├─ downwards: a timestamp is above the versions that clients had written or read before (no stale reads)
 //	          └─ what contradicts goes to package graph, which finds the cycle and names it
 //
 // The order of commit timestamps is the witness: if every transaction fits into it, they are serializable, phantoms
 // included. That takes O(n log n) time and O(n) memory, n being what was read and written, whatever is in the spans.
+//
+// A reader acknowledges a version only by its commit, and not a deletion that it merely skipped in a span.
 //
 // Below Serializable, each read is judged at its own snapshot. In addition, no other transaction may write a
 // row between the read that locks or updates it and the commit.

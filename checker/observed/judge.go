@@ -166,7 +166,7 @@ func (j *judgement) upwards() {
 	}
 }
 
-// read checks that a read found the newest versions at its timestamp, and records it in them.
+// read checks that a read found the newest versions at its timestamp, and notes the reader in each version.
 func (j *judgement) read(i int32, r *Read, mine []written, there counter, live []bool) {
 	t, ts := &j.table, j.txns[i].readTS(r)
 	j.reads++

@@ -6,8 +6,8 @@ import (
 	"simulacrum/checker/history"
 )
 
-// noteExposed records that the transaction i has read v, which may be nil. Once it has returned, v must be
-// visible to all, even if its writer is still waiting for a response or never gets one.
+// noteExposed records that the transaction i has read v, which may be nil. Once i has returned, every later
+// transaction must see v, even if the writer is still waiting for a response or never gets one.
 func (j *judgement) noteExposed(v *version, i int32) {
 	if v != nil && !j.txns[i].Stale && (!v.exposed || j.txns[i].End < j.txns[v.exposedBy].End) {
 		v.exposed = true
@@ -106,7 +106,7 @@ func (j *judgement) staleSpan(i int32, ts history.Timestamp, begin int64, from, 
 			}
 			event := "the second had returned"
 			if j.txns[v.txn].End >= begin {
-				event = fmt.Sprintf("T%d had returned the second's write", v.exposedBy)
+				event = fmt.Sprintf("T%d had read the second's write and returned", v.exposedBy)
 			}
 			j.contradict(i, v.txn, int32(k), "the first accessed %s after "+event+", but has an earlier timestamp (stale)")
 			return

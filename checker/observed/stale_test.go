@@ -41,3 +41,19 @@ func TestReadsDoNotGoBackwards(t *testing.T) {
 		}
 	}
 }
+
+// An ambiguous error acknowledges neither the writes of a transaction nor the versions that it read.
+func TestAmbiguousCommitExposesNothing(t *testing.T) {
+	at := func(wall int64) history.Timestamp { return history.Timestamp{Wall: wall} }
+	get := func(key string, version int64) Read { return Read{Key: key, Rows: []Row{{Key: key, TS: at(version)}}} }
+	v, _ := Judge([]Txn{
+		{Begin: 1, End: 15, TS: at(10), Writes: []Write{{Key: "a"}, {Key: "b"}}},
+		{Begin: 25, End: 90, TS: at(30), Writes: []Write{{Key: "a"}}},
+		{Begin: 35, End: 40, Reads: []Read{get("a", 30)}, Writes: []Write{{Key: "b"}}},
+		{Begin: 50, End: 60, TS: at(20), Reads: []Read{get("a", 10), get("b", 10)}},
+		{Begin: 91, End: 95, TS: at(50), Reads: []Read{get("b", 35)}},
+	}, Options{})
+	if v.Valid != checker.OK {
+		t.Error(v)
+	}
+}

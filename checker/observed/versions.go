@@ -12,7 +12,7 @@ type version struct {
 	ts      history.Timestamp
 	txn     int32 // -1: its writer was not observed
 	deleted bool
-	// exposed is set if a read of the present returned the version. Of those, exposedBy ended first.
+	// exposed is set if a non-historical read found the version. exposedBy is the reader that returned first.
 	exposed   bool
 	exposedBy int32
 	// read is the first read that returned the version, or nil; reader is its transaction.
@@ -113,8 +113,8 @@ func (j *judgement) resolve(known map[stamp]bool, doubtful map[int32][]int32) {
 	}
 }
 
-// attribute records the writer of a version. It reports false if several transactions of unknown
-// outcome may have written it.
+// attribute records the writer of a version, which then counts as committed without a response. It
+// reports false if several transactions of unknown outcome may have written it.
 func (j *judgement) attribute(r *Row, known map[stamp]bool, doubtful map[int32][]int32) bool {
 	t := &j.table
 	k := t.ids[r.Key]
@@ -135,6 +135,7 @@ func (j *judgement) attribute(r *Row, known map[stamp]bool, doubtful map[int32][
 	case 1:
 		x := &j.txns[candidates[0]]
 		x.TS = r.TS
+		x.End = history.Never // whatever its client was told, it was not the commit
 		j.learnt++
 		for _, w := range final(x) {
 			k := t.ids[w.Key]

@@ -74,10 +74,10 @@ type ReadTimer interface {
 	BeforeRead()
 }
 
-// LevelReader is a Follower that can follow the queries that Read reports where isolation levels are
-// honored. With any other Follower, those use a transaction there.
+// LevelReader is a Follower that can record point reads where isolation levels are honored. With any
+// other Follower, each query of such a cluster runs in a transaction.
 type LevelReader interface {
-	// AcceptsLevels reports whether it can at present.
+	// AcceptsLevels reports whether the Follower can record the next point read.
 	AcceptsLevels() bool
 	// SetReadLevel is called before Read, with the level of the session.
 	SetReadLevel(level kv.Isolation)

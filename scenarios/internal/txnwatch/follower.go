@@ -62,14 +62,15 @@ func (f *Follower) Begin() kv.TxnObserver {
 	return &lockObserver{TxnObserver: observer, conn: f, locks: f.locks}
 }
 
-// beginAt opens a transaction that its gateway began at the given time and event.
+// beginAt opens a transaction that its gateway began at the given time and event. That of an external
+// client counts from its request.
 func (f *Follower) beginAt(begin sim.Time, event uint64) kv.TxnObserver {
 	p := f.recorder
 	if p.until > 0 || p.over {
 		return nil
 	}
 	if f.external != nil {
-		begin = f.external.RequestTime()
+		begin = min(begin, f.external.RequestTime()) // by the end of a point read, it may be that of a later request
 	}
 	f.txn = &Txn{recorder: p, conn: f, call: event}
 	f.txn.Txn = observed.Txn{Client: f.client, Gateway: f.gateway, Begin: int64(begin), End: history.Never}
@@ -87,7 +88,8 @@ func (f *Follower) BeforeRead() {
 	f.readEvent = f.recorder.Sim.Events()
 }
 
-// AcceptsLevels implements conn.LevelReader. A search for races needs the snapshots of a transaction.
+// AcceptsLevels implements conn.LevelReader. It returns false during a search for races, which needs
+// the snapshots of a transaction.
 func (f *Follower) AcceptsLevels() bool { return f.races == nil }
 
 // SetReadLevel implements conn.LevelReader.

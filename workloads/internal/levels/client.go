@@ -58,8 +58,10 @@ type txn struct {
 	op    *history.Op
 	err   error
 	sent  int64 // when the last statement was sent
-	// inBlock is set after BEGIN. Without it, the body runs one statement.
+	// inBlock is set after BEGIN. Without it, the body runs one statement, or is a poll.
 	inBlock bool
+	// isPoll is set if the body runs several point reads. They do not count towards the quota.
+	isPoll bool
 	// refusals are the SQLSTATEs of the constraints that the body may violate.
 	refusals []string
 	// onEnd, if not nil, is called with the outcome.
@@ -102,7 +104,7 @@ func (c *client) transact(body func(*txn)) bool {
 	outcome, text := x.finish(), ""
 	if x.err != nil {
 		text = x.err.Error()
-	} else {
+	} else if !x.isPoll {
 		c.w.committed[x.level]++
 	}
 	if c.EndOpaque(x.op, outcome, text, history.Timestamp{}); x.onEnd != nil {

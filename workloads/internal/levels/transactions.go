@@ -160,9 +160,10 @@ func (x *txn) useSeats() {
 	}
 }
 
-// pollRows reads single rows of a table without a block, as the gateway can do without a transaction
-// from the second query on. Some parents are missing. The gateways' observer judges the results.
+// pollRows reads rows by their keys, outside a block. The gateway serves a repeated query of this form
+// without a transaction. The gateways' observer judges the results.
 func (x *txn) pollRows() {
+	x.isPoll = true
 	table := x.oneOf("balance FROM accounts", "note FROM parents", "on_duty FROM roster", "n FROM careless")
 	for range 3 {
 		x.query("SELECT %s WHERE id = %d", table, x.Rand.IntN(2))
