@@ -447,7 +447,7 @@ func (m Model) deadByResets(x force) []cut {
 	return all
 }
 
-// Resets returns, by name, the times at which the plan resets a client's connections to a node.
+// Resets returns, by client name, the times at which the plan resets a client's connections to a node.
 // It leaves out faults that wait for a probe, so it is meant for the result of Happened.
 func (p *Plan) Resets(m Model) map[string][]time.Duration {
 	nodes := names(m.Topology.All())

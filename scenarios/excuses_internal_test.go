@@ -140,28 +140,29 @@ func TestPausedClientDoesNotCountAsUnserved(t *testing.T) {
 func TestResetsExcuseOnlyTheTransactionsThatTheyEnd(t *testing.T) {
 	const everySecond = "at T+2s reset all times=30 every=1s"
 	for _, test := range []struct {
-		name, fault, kind string
-		length, early     time.Duration // of each request, and how long before a whole second it fails
-		want              checker.Valid
+		name, fault   string
+		interactive   bool
+		length, early time.Duration // of each request, and how long before a whole second it fails
+		want          checker.Valid
 	}{
-		{"transactions", everySecond, "payment", time.Second / 2, 0, checker.OK},
-		{"only the client's connections", "at T+2s reset c1 times=30 every=1s", "payment", time.Second / 2, 0, checker.OK},
-		{"single requests", everySecond, "", time.Second / 2, 0, checker.Violation},
-		{"other errors", everySecond, "payment", time.Second / 2, time.Millisecond, checker.Violation},
-		{"long waits", "at T+7s reset all times=5 every=6s", "payment", 5500 * time.Millisecond, 0, checker.Violation},
-		{"resets between nodes", "at T+2s reset n1|n2 times=30 every=1s", "payment", time.Second / 2, 0, checker.Violation},
+		{"transactions", everySecond, true, time.Second / 2, 0, checker.OK},
+		{"only the client's connections", "at T+2s reset c1 times=30 every=1s", true, time.Second / 2, 0, checker.OK},
+		{"single requests", everySecond, false, time.Second / 2, 0, checker.Violation},
+		{"other errors", everySecond, true, time.Second / 2, time.Millisecond, checker.Violation},
+		{"long waits", "at T+7s reset all times=5 every=6s", true, 5500 * time.Millisecond, 0, checker.Violation},
+		{"resets between nodes", "at T+2s reset n1|n2 times=30 every=1s", true, time.Second / 2, 0, checker.Violation},
 	} {
 		x := threeNodeRun(t, "[]")
 		r := &Result{History: &history.History{}, Faults: []nemesis.Report{reportOfFault(t, test.fault)}}
 		period := test.length.Round(time.Second)
 		for end := time.Second + period - test.early; end <= 31*time.Second; end += period {
 			r.History.Ops = append(r.History.Ops, history.Op{
-				ID: len(r.History.Ops), Client: "c1", Kind: test.kind, Call: int64(end - test.length), Return: int64(end),
+				ID: len(r.History.Ops), Client: "c1", Kind: "read", Interactive: test.interactive, Call: int64(end - test.length), Return: int64(end),
 				Outcome: history.Fail, Actions: []history.Action{{F: history.Read, Key: "k"}},
 			})
 		}
-		e := x.excuses(r)
-		if got := checker.Unserved(checker.DemandOf(r.History, e.Away), e, int64(20*time.Second)); got.Valid != test.want {
+		verdicts := x.topologyVerdicts(r)
+		if got := verdicts[slices.IndexFunc(verdicts, func(v checker.Verdict) bool { return v.Check == "unserved" })]; got.Valid != test.want {
 			t.Errorf("%s: %v: %s", test.name, got.Valid, got.Summary)
 		}
 	}

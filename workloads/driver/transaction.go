@@ -37,11 +37,12 @@ type Transaction struct {
 	statements []string
 }
 
-// Transact runs fn as one transaction and records it. The task may end inside: then
-// the operation stays open.
+// Transact runs fn as one interactive transaction and records it. If the task ends meanwhile, the
+// operation stays open.
 func (b *Base) Transact(t env.Task, c *Client, o TxnOptions, fn func(x *Transaction) error) Outcome {
 	x := &Transaction{Base: b, Client: c, Op: c.Invoke()}
 	x.Op.Stale = o.At != (Timestamp{})
+	x.Op.Interactive = true
 	o.CommitWait = o.CommitWait || b.Txn.CommitWait
 	res, err := c.txns().Txn(t, o, func(tx Tx) error {
 		x.begin(tx)
