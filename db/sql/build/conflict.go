@@ -92,9 +92,8 @@ func (m *mutator) findArbiters(oc *tree.OnConflict) []arbiter {
 	if oc.Predicate != nil {
 		m.targetConditions(oc.Predicate) // it must be valid even if no index is partial
 	}
-	found := withoutCovered(slices.DeleteFunc(all, func(a arbiter) bool {
-		return !sameIDs(a.cols, want) || a.pred != "" && (oc.Predicate == nil || !m.implied(oc.Predicate, a.pred))
-	}))
+	all = slices.DeleteFunc(all, func(a arbiter) bool { return !sameIDs(a.cols, want) })
+	found := withoutCovered(m.impliedArbiters(all, oc.Predicate))
 	if len(found) == 0 {
 		b.failf(oc.Position(), sqlstate.InvalidColumnReference, "there is no unique or exclusion constraint matching the ON CONFLICT specification")
 	}
@@ -134,11 +133,28 @@ func sameIDs(a, b []catalog.ColumnID) bool {
 	return in(a, b) && in(b, a)
 }
 
-// implied reports whether the statement's predicate implies that of a partial index. Both are
-// normalized equally often, because a second pass can simplify an expression further.
-func (m *mutator) implied(e tree.Expr, pred string) bool {
-	given, row := m.targetConditions(e)
-	return given.Imply(m.b.f.Conds(m.b.stored(inPredicate, pred, row, types.BoolType)))
+// impliedArbiters returns the arbiters whose predicates follow from that of the statement, which may be
+// nil. DO UPDATE uses only the first, so those whose predicates the statement repeats come first.
+func (m *mutator) impliedArbiters(all []arbiter, predicate tree.Expr) []arbiter {
+	var repeated, implied []arbiter
+	for _, a := range all {
+		if a.pred == "" {
+			repeated = append(repeated, a)
+			continue
+		}
+		if predicate == nil {
+			continue
+		}
+		// Both are normalized equally often, because a second pass can simplify an expression further.
+		given, row := m.targetConditions(predicate)
+		needed := m.b.f.Conds(m.b.stored(inPredicate, a.pred, row, types.BoolType))
+		if given.Repeat(needed) {
+			repeated = append(repeated, a)
+		} else if given.Imply(needed) {
+			implied = append(implied, a)
+		}
+	}
+	return append(repeated, implied...)
 }
 
 // targetConditions builds the WHERE clause of a conflict target, and returns the row that it reads.

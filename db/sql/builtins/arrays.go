@@ -297,6 +297,7 @@ func stringToArray(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 	return types.NewArray(types.StringType, items), nil
 }
 
+// arrayFill implements array_fill(value, lengths [, lower bounds]).
 func arrayFill(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 	if _, nested := a[0].(*types.Array); nested {
 		return nil, sqlstate.New(sqlstate.UndefinedObject, "could not find array type for an array")
@@ -309,7 +310,7 @@ func arrayFill(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			return nil, sqlstate.New(sqlstate.NullValueNotAllowed, "dimension values cannot be null")
 		}
 	}
-	if len(array(a[1]).Dimensions()) > 1 {
+	if slices.ContainsFunc(a[1:], func(d types.Datum) bool { return len(array(d).Dimensions()) > 1 }) {
 		return nil, sqlstate.New(sqlstate.ArraySubscriptError, "wrong number of array subscripts").WithDetail("Dimension array must be one dimensional.")
 	}
 	if len(a) == 3 && len(array(a[2]).Items) != len(array(a[1]).Items) {

@@ -13,9 +13,18 @@ func (on Conds) Imply(pred Conds) bool {
 	return true
 }
 
-func (on Conds) implyOne(p *Cond) bool {
+// Repeat reports whether each conjunct of pred is among the conditions.
+func (on Conds) Repeat(pred Conds) bool {
+	return !slices.ContainsFunc(pred, func(p Cond) bool { return !on.has(&p) })
+}
+
+func (on Conds) has(p *Cond) bool {
 	text := Text(p.X)
-	if slices.ContainsFunc(on, func(c Cond) bool { return Text(c.X) == text }) {
+	return slices.ContainsFunc(on, func(c Cond) bool { return Text(c.X) == text })
+}
+
+func (on Conds) implyOne(p *Cond) bool {
+	if on.has(p) {
 		return true
 	}
 	if p.Cols.Len() != 1 {

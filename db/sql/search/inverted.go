@@ -11,10 +11,10 @@ import (
 // termPart is the part of a table's rows that are taken to have a term: statistics do not tell.
 const termPart = 0.01
 
-// inverted offers the plan that looks one term up in an inverted index, and checks all conditions on
-// the rows that have it. A row has at most one entry for a term, so none is returned twice.
-// The estimate of the output is the memo's, even if it exceeds that of the scan. Otherwise it would
-// depend on the chosen index, and a further condition could raise it.
+// inverted adds a candidate plan that looks one term up in an inverted index, and filters the rows that
+// have it. A row has at most one entry for a term, so none is returned twice.
+// The plan's output has the logical estimate, even if that exceeds the estimated rows of the term.
+// Otherwise the estimate would depend on the chosen index, and a further condition could raise it.
 func (s *scanner) inverted(ix *catalog.Index, to *slot) {
 	if s.e.NoJoin || !s.o.on("ConstrainScan") || !s.o.on("IndexJoin") && s.e.Index == 0 {
 		return

@@ -367,7 +367,7 @@ CREATE TABLE parameterized (a int DEFAULT $1) PARTITION BY RANGE (a)
 CREATE DOMAIN parameterized AS int CHECK (VALUE > $1)
   => error 42P02
 
--- The arbiters of ON CONFLICT are all indexes whose predicates follow from its own.
+-- The predicate of an arbiter must follow from that of ON CONFLICT.
 CREATE TABLE arbitrated (a int, b int); CREATE UNIQUE INDEX ON arbitrated (a) WHERE b > 0; CREATE UNIQUE INDEX ON arbitrated (a) WHERE b < 11
 INSERT INTO arbitrated VALUES (1, 0)
 INSERT INTO arbitrated VALUES (1, 0) ON CONFLICT (a) WHERE b > 0 AND b < 9 DO NOTHING
@@ -377,6 +377,8 @@ INSERT INTO arbitrated VALUES (1, -1) ON CONFLICT (a) WHERE b IN (-1, -2) DO UPD
   => b: -1
 INSERT INTO arbitrated VALUES (1, 0) ON CONFLICT (a) WHERE b <> 5 DO NOTHING
   => error 42P10
+INSERT INTO arbitrated VALUES (1, 5) ON CONFLICT (a) WHERE b > 1 AND b < 11 DO UPDATE SET b = -5 RETURNING b
+  => b: -5
 
 -- The settings of PL/pgSQL.
 DO $$ BEGIN END $$; SET plpgsql.extra_warnings = 'too_many_rows, shadowed_variables'; SHOW plpgsql.extra_warnings
@@ -425,3 +427,7 @@ INSERT INTO searched VALUES ('flying cats') RETURNING words
 CREATE OR REPLACE TRIGGER indexes AFTER INSERT ON searched FOR EACH ROW EXECUTE FUNCTION tsvector_update_trigger(words, 'pg_catalog.simple', body)
 INSERT INTO searched VALUES ('flying cats')
   != error 39P01
+
+-- The lower bounds of array_fill are a list too.
+SELECT array_fill(1, '{3,4}'::int[], '{{1,2}}'::int[])
+  => error 2202E

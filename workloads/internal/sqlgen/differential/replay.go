@@ -164,7 +164,7 @@ func (r *replayer) judge(step Step, want *wire.Response, undone bool) {
 	r.diverged = !undone && !cosmetic && !bothFailed && !d.onlyReads()
 }
 
-// cause returns the name of the excuse for a difference, or "".
+// cause returns the name of the excuse for a difference, or "". An internal error of ours has none.
 func (r *replayer) cause(d *Difference) string {
 	if d.Got.Code == serial.CodeInternal || d.Want.Code == serial.CodeInternal && !r.ref.isPostgres {
 		return ""
@@ -174,7 +174,7 @@ func (r *replayer) cause(d *Difference) string {
 		return listed
 	}
 	ours := excuse.Difference{SQL: d.SQL, Code: d.Got.Code, Message: d.Got.Message, OtherCode: d.Want.Code, OtherMessage: d.Want.Message}
-	theirs := excuse.Difference{SQL: d.SQL, Code: d.Want.Code, Message: d.Want.Message, Unoptimized: true}
+	theirs := excuse.Difference{SQL: d.SQL, Code: d.Want.Code, Message: d.Want.Message, Unoptimized: true, Indirect: d.readsComputingView()}
 	switch {
 	case r.excuses.Allows(ours, excuse.RowOrder):
 		return excuse.RowOrder.String()

@@ -37,6 +37,8 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	testWrongResponses(t, ref)
 	// Only PostgreSQL accepts the second statement, and no rollback takes its effect back.
 	wantMismatches(t, ref, recordScript(t, "SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(VARIADIC 1)", "SELECT pg_advisory_unlock(1)"), 0)
+	// PostgreSQL runs the view's subquery for a condition, although the table is empty.
+	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u ()", "CREATE VIEW w AS SELECT (SELECT k FROM t) FROM u", "SELECT * FROM w WHERE k IN (2, NULL)"), 0)
 	// Only the database has digest without its extension, and so only it creates the object.
 	wantMismatches(t, ref, recordScript(t, "SELECT lo_create(7), digest('a', 'md5')", "SELECT lo_get(7)"), 0)
 }
@@ -85,6 +87,7 @@ func testWrongResponses(t *testing.T, ref *differential.Reference) {
 		{"count", []string{"DELETE FROM t"}, func(r *wire.Response) { r.Tag = "DELETE 1" }},
 		{"missed constraint", []string{"BEGIN", "UPDATE t SET k = 1 WHERE k = 2"}, succeed},
 		{"missed overflow", []string{"UPDATE t SET k = k + 2147483647"}, succeed},
+		{"missed error of a view", []string{"CREATE VIEW w AS SELECT (SELECT k FROM t)", "TABLE w"}, succeed},
 		{"missed privilege", []string{"CREATE ROLE ann", "SET ROLE ann", "TABLE t"}, succeed},
 		{"second index with one name", []string{"CREATE INDEX i ON t (v)", "CREATE INDEX CONCURRENTLY i ON t (k)"}, succeed},
 		{"other number in a group", []string{"SELECT '1.50'::jsonb FROM t GROUP BY 1"}, func(r *wire.Response) { r.Rows[0][0] = []byte("1.51") }},

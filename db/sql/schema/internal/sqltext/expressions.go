@@ -162,12 +162,24 @@ func NamesIn(q *tree.Select) []string {
 	return out
 }
 
-// Storable fails if an expression has a part that needs a query around it: a column, a subquery, an aggregate or a window function.
-func Storable(x tree.Expr, where string) error { return CheckStorable(x, where, false) }
+// Storable returns an error if an expression has a part that needs a query around it: a column, a
+// subquery, an aggregate or a window function. It allows parameters.
+func Storable(x tree.Expr, where string) error { return checkWithoutQuery(x, where, false) }
 
 // CheckStorable returns an error if an expression cannot be stored in a descriptor, as with a
 // subquery or a parameter. where names the clause, and columns says whether it may name columns.
 func CheckStorable(x tree.Expr, where string, columns bool) error {
+	err := checkWithoutQuery(x, where, columns)
+	Walk(reflect.ValueOf(x), func(n any) {
+		if p, ok := n.(*tree.Param); ok && err == nil {
+			err = sqlstate.New(sqlstate.UndefinedParameter, "parameters are not allowed in %s", where).At(p.Position())
+		}
+	})
+	return err
+}
+
+// checkWithoutQuery is Storable, but may allow columns. Computed columns and indexes must also be pure.
+func checkWithoutQuery(x tree.Expr, where string, columns bool) error {
 	var err *sqlstate.Error
 	fail := func(code sqlstate.Code, format string, at int) {
 		if err == nil {
@@ -178,8 +190,6 @@ func CheckStorable(x tree.Expr, where string, columns bool) error {
 		switch n := n.(type) {
 		case *tree.Subquery, *tree.Select:
 			fail(sqlstate.InvalidColumnReference, "variable sub-expressions are not allowed in %s", 0)
-		case *tree.Param:
-			fail(sqlstate.UndefinedParameter, "parameters are not allowed in %s", n.Position())
 		case *tree.ColumnRef:
 			if !columns {
 				fail(sqlstate.InvalidColumnReference, "variable sub-expressions are not allowed in %s", n.Position())
