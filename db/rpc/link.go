@@ -105,6 +105,19 @@ func (n *Node) backoff(failures int) time.Duration {
 	return d/2 + time.Duration(n.rand.Int64N(int64(d)+1))
 }
 
+// firstPing is the ID of the ping that opens a connection.
+const firstPing = 1
+
+// endBackoff lets the next message to a peer dial at once, because that peer has just connected.
+// Otherwise a restarted node could ask for votes, and all the responses would be dropped.
+func (n *Node) endBackoff(name string) {
+	if p := n.peers[name]; p != nil {
+		for _, l := range p.links {
+			l.retryAt = 0
+		}
+	}
+}
+
 // redial replaces a connection that broke while it was in use. A new one stands after two
 // round trips. Were it dialled only when it is next needed, each heartbeat and each vote would
 // come that much later, and where connections break time and again none would arrive

@@ -334,6 +334,26 @@ func TestRestart(t *testing.T) {
 	}
 }
 
+// A peer that has restarted gets the response to its first message, even during a backoff.
+func TestConnectionOfPeerEndsBackoff(t *testing.T) {
+	w := newWorld(t, 8, map[string]int64{"rpc.backoff_min": int64(10 * time.Second), "rpc.backoff_max": int64(10 * time.Second)})
+	a := w.start("a")
+	a.node.HandleOneway(noteKind, func(from string, m env.Message) { a.node.Send(from, noteKind, m) })
+	a.node.Listen()
+	a.node.Send("b", noteKind, text("refused"))
+	w.run(time.Second)
+
+	b := w.start("b")
+	var got env.Message
+	b.node.HandleOneway(noteKind, func(_ string, m env.Message) { got = m })
+	b.node.Listen()
+	b.node.Send("a", noteKind, text("vote"))
+	w.run(time.Second)
+	if got != text("vote") {
+		t.Errorf("the peer received %v", got)
+	}
+}
+
 // If the system connection breaks while another connection stays open, the timer of that connection
 // dials it again. The peer is healthy once the backoff is over, although no caller needs the
 // system connection.

@@ -28,7 +28,7 @@ func (s *server) Closed(c env.Conn, err error) {
 // peer closed it, or died, or something broke. Who is half open is not found out here.
 func (n *Node) OnClosed(f func(peer string)) { n.onClosed = f }
 
-// Receive implements env.Handler.
+// Receive implements env.Handler. It answers pings, and passes other frames to their handlers.
 func (s *server) Receive(c env.Conn, m env.Message) {
 	n := (*Node)(s)
 	f, ok := m.(*frame)
@@ -38,9 +38,13 @@ func (s *server) Receive(c env.Conn, m env.Message) {
 	}
 	// A ping whose reading is refused is answered nevertheless: by that a node finds
 	// out that its clock is far ahead. Nothing else is taken from it.
-	if err := n.ratchet(f); err != nil && f.typ != framePing {
+	err := n.ratchet(f)
+	if err != nil && f.typ != framePing {
 		c.Close()
 		return
+	}
+	if err == nil && f.typ == framePing && f.id == firstPing {
+		n.endBackoff(c.Peer())
 	}
 	if a := n.accepted[c]; a != nil {
 		a.heardAt = n.e.Mono()
