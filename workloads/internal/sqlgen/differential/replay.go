@@ -142,6 +142,14 @@ func canUndo(step Step) bool {
 	return !step.ControlsTransaction() && !mayCommitInParts(step.Statement) && !step.Mentions("database") && !sqlclient.HasClass(step.Got.Code, "25", "2D")
 }
 
+// mayHaveLocked reports whether a statement with advisory locks has failed on a value or a sequence's
+// name. A plan may evaluate that before or after the locks, and the error does not release them.
+func mayHaveLocked(step Step) bool {
+	failedLate := excuse.ValueError(step.Got.Code, step.Got.Message) || step.Got.Code == "42P01" && step.Mentions("nextval", "currval", "setval", "regclass")
+	return failedLate && usesAdvisoryLocks(step.Statement)
+}
+
+// judge compares one result, and decides whether the replay can continue.
 func (r *replayer) judge(step Step, want *wire.Response, undone bool) {
 	part := differingPart(step.Statement, step.Got, want)
 	if part == "" {
@@ -149,6 +157,7 @@ func (r *replayer) judge(step Step, want *wire.Response, undone bool) {
 		if want.Code == "" {
 			r.Succeeded++
 		}
+		r.diverged = mayHaveLocked(step)
 		return
 	}
 	d := &Difference{Step: step, Want: want, Part: part, Related: related(r.applied, step.Statement), misordered: r.misordered}
@@ -160,7 +169,7 @@ func (r *replayer) judge(step Step, want *wire.Response, undone bool) {
 	}
 	// The tag of a write has the number of its rows.
 	cosmetic := part == "names" || part == "tag" && !step.IsDML() && !step.Mentions("execute", "move")
-	bothFailed := step.Got.Code != "" && want.Code != "" && !mayCommitInParts(step.Statement)
+	bothFailed := step.Got.Code != "" && want.Code != "" && !mayCommitInParts(step.Statement) && !mayHaveLocked(step)
 	r.diverged = !undone && !cosmetic && !bothFailed && !d.onlyReads()
 }
 

@@ -39,6 +39,8 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	wantMismatches(t, ref, recordScript(t, "SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(VARIADIC 1)", "SELECT pg_advisory_unlock(1)"), 0)
 	// PostgreSQL runs the view's subquery for a condition, although the table is empty.
 	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u ()", "CREATE VIEW w AS SELECT (SELECT k FROM t) FROM u", "SELECT * FROM w WHERE k IN (2, NULL)"), 0)
+	// Both fail, but only the database has taken the lock by then.
+	wantMismatches(t, ref, recordScript(t, "SELECT pg_advisory_lock(1), nextval('missing')", "SELECT pg_advisory_unlock(1)"), 0)
 	// Only the database has digest without its extension, and so only it creates the object.
 	wantMismatches(t, ref, recordScript(t, "SELECT lo_create(7), digest('a', 'md5')", "SELECT lo_get(7)"), 0)
 }
