@@ -154,7 +154,8 @@ func (c *core) groupBy(list []tree.Expr, items []tree.SelectItem) {
 	}
 }
 
-// keyOf returns the numbers of the keys that an item of GROUP BY means: a row is several.
+// keyOf returns the positions of the keys that an item of GROUP BY means, and adds those that are new.
+// A row means several keys.
 func (c *core) keyOf(e tree.Expr, items []tree.SelectItem) []int {
 	b := c.b
 	if r, ok := e.(*tree.Row); ok && !r.Explicit {
@@ -187,7 +188,7 @@ func (c *core) keyOf(e tree.Expr, items []tree.SelectItem) []int {
 	}
 	unfolded := b.known(b.expr(p, e))
 	x := b.f.Expr(unfolded)
-	text, written := memo.Text(x), memo.Text(unfolded)
+	text, written := memo.Text(b.f.Canonical(unfolded)), memo.Text(unfolded)
 	// A grouping set can have one of two keys that only simplification makes equal, such as a and coalesce(a).
 	i := slices.IndexFunc(c.keys, func(k groupKey) bool {
 		return k.text == text && (!c.hasSets || k.written == written) && k.repeats == repeats && (!repeats || slices.Contains(k.items, item))
@@ -227,7 +228,8 @@ func (c *core) keyWritten(e scalar.Expr) int {
 	return slices.IndexFunc(c.keys, func(k groupKey) bool { return k.written == written && !k.repeats })
 }
 
-// grouped rewrites an expression over FROM for use above GROUP BY: what is a key becomes the key's column. Any other column is an error.
+// grouped rewrites an expression over FROM for use above GROUP BY. Each part with the canonical form of
+// a key becomes that key's column. Any other column is an error.
 func (c *core) grouped(e scalar.Expr) scalar.Expr {
 	if !c.grouping || e == nil {
 		return e
@@ -253,7 +255,7 @@ func (c *core) grouped(e scalar.Expr) scalar.Expr {
 		return e
 	}
 	if len(c.keys) > 0 {
-		folded := b.f.Expr(e)
+		folded := b.f.Canonical(e)
 		_, constant := folded.(*scalar.Const) // another expression with the key's value is not the key
 		text := memo.Text(folded)
 		for _, k := range c.keys {

@@ -88,6 +88,7 @@ type groupingCall struct {
 	keys []int
 }
 
+// groupingOf builds a call of GROUPING, whose arguments must be keys.
 func (b *Builder) groupingOf(p *place, e *tree.Func) scalar.Expr {
 	c := p.core
 	if c == nil {
@@ -99,7 +100,7 @@ func (b *Builder) groupingOf(p *place, e *tree.Func) scalar.Expr {
 		x := b.known(b.expr(&place{s: c.s, clause: "GROUPING"}, a))
 		i := c.keyWritten(x)
 		if i < 0 {
-			text := memo.Text(b.f.Expr(x))
+			text := memo.Text(b.f.Canonical(x))
 			i = slices.IndexFunc(c.keys, func(k groupKey) bool { return k.text == text })
 		}
 		if i < 0 {
