@@ -5,6 +5,7 @@ import (
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/memo"
+	"simulacrum/db/sql/norm"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
@@ -136,6 +137,9 @@ func sameIDs(a, b []catalog.ColumnID) bool {
 // impliedArbiters returns the arbiters whose predicates follow from that of the statement, which may be
 // nil. DO UPDATE uses only the first, so those whose predicates the statement repeats come first.
 func (m *mutator) impliedArbiters(all []arbiter, predicate tree.Expr) []arbiter {
+	// What can be proved depends on the form of the predicates, so the session's rules must not apply.
+	defer func(own *norm.Factory) { m.b.f = own }(m.b.f)
+	m.b.f = m.b.f.Canonical()
 	var repeated, implied []arbiter
 	for _, a := range all {
 		if a.pred == "" {

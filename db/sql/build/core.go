@@ -188,7 +188,7 @@ func (c *core) keyOf(e tree.Expr, items []tree.SelectItem) []int {
 	}
 	unfolded := b.known(b.expr(p, e))
 	x := b.f.Expr(unfolded)
-	text, written := memo.Text(b.f.Canonical(unfolded)), memo.Text(unfolded)
+	text, written := memo.Text(b.f.Canonical().Expr(unfolded)), memo.Text(unfolded)
 	// A grouping set can have one of two keys that only simplification makes equal, such as a and coalesce(a).
 	i := slices.IndexFunc(c.keys, func(k groupKey) bool {
 		return k.text == text && (!c.hasSets || k.written == written) && k.repeats == repeats && (!repeats || slices.Contains(k.items, item))
@@ -255,7 +255,7 @@ func (c *core) grouped(e scalar.Expr) scalar.Expr {
 		return e
 	}
 	if len(c.keys) > 0 {
-		folded := b.f.Canonical(e)
+		folded := b.f.Canonical().Expr(e)
 		_, constant := folded.(*scalar.Const) // another expression with the key's value is not the key
 		text := memo.Text(folded)
 		for _, k := range c.keys {

@@ -11,19 +11,37 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// bindKeys replaces the items that GROUP BY named by position or alias with their keys. Matching
-// by text would miss constants, which are NULL too in the grouping sets that lack them.
+// bindKeys makes the results that GROUP BY names, by position or by repeating a constant, read their keys.
+// grouped leaves constants alone, but those too are NULL in the grouping sets that lack them.
 func (c *core) bindKeys(list []result) {
 	if c.groups == nil {
 		return
 	}
 	for _, k := range c.keys {
-		for _, i := range k.items {
+		items := k.items
+		if len(items) == 0 {
+			items = firstRepetition(k, list)
+		}
+		for _, i := range items {
 			if i < len(list) {
 				list[i] = result{name: list[i].name, x: c.b.m.Var(k.out)}
 			}
 		}
 	}
+}
+
+// firstRepetition returns the position of the first result that is the same constant or parameter as
+// the key, as a list of at most one. Later ones keep their value, as in PostgreSQL.
+func firstRepetition(k groupKey, list []result) []int {
+	for i, r := range list {
+		switch r.x.(type) {
+		case *scalar.Const, *scalar.Placeholder:
+			if memo.Text(r.x) == k.written && types.Equal(r.x.Type(), k.x.Type()) {
+				return []int{i}
+			}
+		}
+	}
+	return nil
 }
 
 // separate gives a key that repeats another one a column of its own, which only its item matches.
@@ -100,7 +118,7 @@ func (b *Builder) groupingOf(p *place, e *tree.Func) scalar.Expr {
 		x := b.known(b.expr(&place{s: c.s, clause: "GROUPING"}, a))
 		i := c.keyWritten(x)
 		if i < 0 {
-			text := memo.Text(b.f.Canonical(x))
+			text := memo.Text(b.f.Canonical().Expr(x))
 			i = slices.IndexFunc(c.keys, func(k groupKey) bool { return k.text == text })
 		}
 		if i < 0 {

@@ -139,16 +139,13 @@ func (f *Factory) Expr(e scalar.Expr) scalar.Expr {
 	return f.top(memo.Map(e, f.Expr))
 }
 
-// Canonical returns the normal form of a scalar expression under all rules in their usual order. Use
-// it to compare expressions where a session's choice of rules must not change the meaning of a statement.
-func (f *Factory) Canonical(e scalar.Expr) scalar.Expr {
+// Canonical returns a factory for the same memo that has all rules in their usual order. Use it to
+// compare expressions where a session's choice of rules must not change the meaning of a statement.
+func (f *Factory) Canonical() *Factory {
 	if len(f.cfg.Off) == 0 && f.cfg.Shuffle == nil {
-		return f.Expr(e)
+		return f
 	}
-	cfg := f.cfg
-	cfg.Off = nil
-	cfg.Shuffle = nil
-	return New(f.M, cfg).Expr(e)
+	return New(f.M, Config{Eval: f.cfg.Eval})
 }
 
 // Top returns the normal form of an expression whose arguments are in normal form.

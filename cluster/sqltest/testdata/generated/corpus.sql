@@ -431,3 +431,9 @@ INSERT INTO searched VALUES ('flying cats')
 -- The lower bounds of array_fill are a list too.
 SELECT array_fill(1, '{3,4}'::int[], '{{1,2}}'::int[])
   => error 2202E
+
+-- The first result that repeats a constant key of grouping sets is that key.
+SELECT '-2'::int2::int8 AS x, -2 AS other FROM (VALUES (1)) t (a) GROUP BY GROUPING SETS (a, '-2'::int2::int8) ORDER BY 1 NULLS FIRST
+  => x|other: NULL|-2; -2|-2
+SELECT 'a'::text AS x, 'a'::text AS y, a FROM (VALUES (1)) t (a) GROUP BY GROUPING SETS (a, 'a'::text) ORDER BY 3 NULLS LAST
+  => x|y|a: NULL|a|1; a|a|NULL
