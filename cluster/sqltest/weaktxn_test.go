@@ -187,6 +187,33 @@ func TestReaderPublishesItsOwnSnapshot(t *testing.T) {
 	}
 }
 
+// A routine takes later snapshots than its statement, which then returns to its own.
+func TestReaderPublishesNestedSnapshot(t *testing.T) {
+	runTxnScript(t, "", func(s txnScript) {
+		asked := 0
+		s.db = s.interceptedDB(func(ba *kv.BatchRequest) *kv.BatchResponse {
+			if ba.Txn != nil {
+				return nil
+			}
+			if asked++; asked == 2 {
+				return kv.ErrorResponse(kv.Errorf(kv.Timeout, "no oracle"))
+			}
+			return nil
+		})
+		reader := s.begin(kv.ReadCommitted)
+		reader.NextStatement()
+		s.ok(reader.EnsureSnapshot(s.task))
+		restore, _ := reader.SaveStep()
+		reader.NextStatement()
+		_, err := reader.Get(s.task, weakKeyA)
+		restore()
+		s.ok(err, reader.Commit(s.task))
+		if asked != 3 {
+			s.Errorf("the oracle was asked %d times, want twice for snapshots and once at the commit", asked)
+		}
+	})
+}
+
 // A statement skips a row that was deleted after its snapshot. Its transaction must then commit after
 // that deletion, also if the deletion's timestamp is ahead of the clocks. Otherwise a parent could be
 // deleted at a timestamp at which its children still exist.

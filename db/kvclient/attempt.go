@@ -11,6 +11,7 @@ import (
 )
 
 // attemptTimeout returns how long to wait for one replica's response before sending the batch again.
+// A batch that may wait for a lock without end gets no limit.
 func (o *op) attemptTimeout(toLeaseholder bool) time.Duration {
 	switch ba := o.ba; {
 	case o.safe && ba.ReadsOnly() && (ba.Txn == nil || o.near && !toLeaseholder):
@@ -25,6 +26,9 @@ func (o *op) attemptTimeout(toLeaseholder bool) time.Duration {
 		}
 		// A new attempt restarts the timers of a lock wait, so they must be able to expire in one.
 		return max(timeout, 2*ba.LockTimeout, 2*ba.Txn.DeadlockTimeout)
+	case ba.Patient && ba.Deadline == 0 && len(ba.Requests) == 1 && ba.Requests[0].Method() == kv.HeartbeatTxn:
+		// A request that only creates the record waits for no lock, but its session holds table locks.
+		return min(o.r.set.timeout, time.Duration(knobTimeout.Default))
 	}
 	return math.MaxInt64
 }

@@ -70,3 +70,27 @@ func TestDroppedCommitIsSentAgain(t *testing.T) {
 		}
 	}
 }
+
+// A weak transaction creates its record in a request of its own if its first batch has several keys.
+func TestDroppedRecordCreationIsSentAgain(t *testing.T) {
+	f := newToy(t, 1, []time.Duration{0}, map[string]int64{knobTimeout.Name: knobTimeout.Max})
+	dropped, written := false, false
+	f.mishap = func(ba *kv.BatchRequest) string {
+		if dropped || ba.Requests[0].Method() != kv.HeartbeatTxn {
+			return ""
+		}
+		dropped = true
+		return "silent"
+	}
+	g := f.gateways[0]
+	g.p.Go("client", func(task env.Task) {
+		tx, _ := g.db.Begin(task, kv.TxnOptions{Isolation: kv.ReadCommitted, WriteLatest: true})
+		tx.BePatient()
+		_, err := tx.Batch(task, kv.Header{}, &kv.PutRequest{Key: keys.Key("a")}, &kv.PutRequest{Key: keys.Key("b")})
+		written = err == nil
+	})
+	f.s.RunUntil(f.s.Now().Add(time.Duration(knobTimeout.Default) + time.Second))
+	if !dropped || !written {
+		t.Errorf("dropped %t, written %t", dropped, written)
+	}
+}

@@ -52,8 +52,8 @@ func (c *coordinator) ReadLatest(t env.Task) *kv.Error {
 }
 
 // refreshSnapshot takes a new snapshot if one is due. It is above the transaction's locks, so it
-// includes whatever their previous holders committed. One that is not the oracle's may show a commit
-// that is not published yet, so the transaction's own commit has to publish it.
+// includes whatever their previous holders committed. A snapshot without the oracle may show a commit
+// that is not published yet, so the transaction publishes such a snapshot when it commits.
 func (l *weakSender) refreshSnapshot(t env.Task) *kv.Error {
 	if !l.stale {
 		return nil
