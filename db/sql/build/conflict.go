@@ -40,7 +40,7 @@ func (m *mutator) arbiters(oc *tree.OnConflict) []arbiter {
 	return found
 }
 
-// findArbiters finds the unique indexes that ON CONFLICT means; without a target all of them.
+// findArbiters returns the unique indexes that the target of ON CONFLICT selects, or all if it has none.
 func (m *mutator) findArbiters(oc *tree.OnConflict) []arbiter {
 	b := m.b
 	var all []arbiter

@@ -248,6 +248,10 @@ func (c *core) grouped(e scalar.Expr) scalar.Expr {
 				return b.m.Var(k.out)
 			}
 		}
+		// Without some rules, a key that simplifies to the column is computed into another one.
+		if i := slices.IndexFunc(c.keys, func(k groupKey) bool { return k.text == memo.Text(e) }); i >= 0 {
+			return b.m.Var(c.keys[i].out)
+		}
 		if c.made.Has(x.Col) || !c.inFrom(x.Col) || c.dependent(x.Col) {
 			return e
 		}

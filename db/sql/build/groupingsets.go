@@ -11,18 +11,14 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// bindKeys makes the results that GROUP BY names, by position or by repeating a constant, read their keys.
-// grouped leaves constants alone, but those too are NULL in the grouping sets that lack them.
+// bindKeys replaces the items that GROUP BY named by position or alias with their keys. Matching
+// by text would miss constants, which are NULL too in the grouping sets that lack them.
 func (c *core) bindKeys(list []result) {
 	if c.groups == nil {
 		return
 	}
 	for _, k := range c.keys {
-		items := k.items
-		if len(items) == 0 {
-			items = firstRepetition(k, list)
-		}
-		for _, i := range items {
+		for _, i := range k.items {
 			if i < len(list) {
 				list[i] = result{name: list[i].name, x: c.b.m.Var(k.out)}
 			}
@@ -30,18 +26,37 @@ func (c *core) bindKeys(list []result) {
 	}
 }
 
-// firstRepetition returns the position of the first result that is the same constant or parameter as
-// the key, as a list of at most one. Later ones keep their value, as in PostgreSQL.
-func firstRepetition(k groupKey, list []result) []int {
-	for i, r := range list {
-		switch r.x.(type) {
-		case *scalar.Const, *scalar.Placeholder:
-			if memo.Text(r.x) == k.written && types.Equal(r.x.Type(), k.x.Type()) {
-				return []int{i}
+// bindConstantKeys does the same where a key's typed constant or parameter is repeated: in ORDER BY, in
+// DISTINCT ON, and in the first such item. Later items keep their value, as in PostgreSQL.
+func (c *core) bindConstantKeys(list []result, order []sortKey, on []scalar.Expr) {
+	for _, k := range c.keys {
+		if len(k.items) > 0 {
+			continue
+		}
+		out := c.b.m.Var(k.out)
+		if i := slices.IndexFunc(list, func(r result) bool { return !r.unknown && k.isConstant(r.x) }); i >= 0 {
+			list[i] = result{name: list[i].name, x: out}
+		}
+		for i := range order {
+			if k.isConstant(order[i].x) {
+				order[i].x = out
+			}
+		}
+		for i := range on {
+			if k.isConstant(on[i]) {
+				on[i] = out
 			}
 		}
 	}
-	return nil
+}
+
+// isConstant reports whether x and the key are the same constant or parameter.
+func (k *groupKey) isConstant(x scalar.Expr) bool {
+	switch x.(type) {
+	case *scalar.Const, *scalar.Placeholder:
+		return memo.Text(x) == k.written && types.Equal(x.Type(), k.x.Type())
+	}
+	return false
 }
 
 // separate gives a key that repeats another one a column of its own, which only its item matches.

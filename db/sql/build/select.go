@@ -315,8 +315,11 @@ func (b *Builder) selectCore(e *tree.SelectCore, s *tree.Select, outer *scope) *
 	return q
 }
 
-// regroup rewrites the results and the keys of ORDER BY and DISTINCT ON for use above GROUP BY.
+// regroup rewrites the results and the keys of ORDER BY and DISTINCT ON to read the keys of GROUP BY.
 func (c *core) regroup(list []result, order []sortKey, on []scalar.Expr) {
+	if c.groups != nil {
+		c.bindConstantKeys(list, order, on)
+	}
 	for i := range list {
 		list[i].x = c.b.f.Expr(c.grouped(list[i].x))
 	}
