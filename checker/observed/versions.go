@@ -135,7 +135,7 @@ func (j *judgement) attribute(r *Row, known map[stamp]bool, doubtful map[int32][
 	case 1:
 		x := &j.txns[candidates[0]]
 		x.TS = r.TS
-		x.End = history.Never // its client received an ambiguous error at most
+		x.End = history.Never // an ambiguous error does not acknowledge the commit
 		j.learnt++
 		for _, w := range final(x) {
 			k := t.ids[w.Key]

@@ -36,8 +36,8 @@ func (s *server) Receive(c env.Conn, m env.Message) {
 		c.Close()
 		return
 	}
-	// A ping whose reading is refused is answered nevertheless: by that a node finds
-	// out that its clock is far ahead. Nothing else is taken from it.
+	// A ping gets a response even if its clock reading is refused, so that the sender can detect
+	// that its clock is far ahead. It has no other effect.
 	err := n.ratchet(f)
 	if err != nil && f.typ != framePing {
 		c.Close()

@@ -50,6 +50,7 @@ func DataError(code string) bool { return hasPrefix(code, "21", "22", "54", code
 var unsupportedValues = []string{
 	"cannot convert", "pretty printing", "for multidimensional arrays", "timestamps cannot be binned", "not supported for type",
 	"is only supported in to_char", "are not supported for input", "input of anonymous composite types", "based on DES", `cipher "`,
+	"the partition tree of an index",
 }
 
 // UnsupportedValue reports whether an error refuses a value and not a statement.

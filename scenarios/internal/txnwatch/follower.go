@@ -62,15 +62,15 @@ func (f *Follower) Begin() kv.TxnObserver {
 	return &lockObserver{TxnObserver: observer, conn: f, locks: f.locks}
 }
 
-// beginAt opens a transaction that its gateway began at the given time and event. That of an external
-// client counts from its request.
+// beginAt opens a transaction that its gateway began at the given time and event. An external
+// client's transaction begins at the time of its request.
 func (f *Follower) beginAt(begin sim.Time, event uint64) kv.TxnObserver {
 	p := f.recorder
 	if p.until > 0 || p.over {
 		return nil
 	}
 	if f.external != nil {
-		begin = min(begin, f.external.RequestTime()) // by the end of a point read, it may be that of a later request
+		begin = min(begin, f.external.RequestTime()) // after a point read, RequestTime may belong to a later request
 	}
 	f.txn = &Txn{recorder: p, conn: f, call: event}
 	f.txn.Txn = observed.Txn{Client: f.client, Gateway: f.gateway, Begin: int64(begin), End: history.Never}

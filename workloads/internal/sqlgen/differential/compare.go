@@ -1,6 +1,8 @@
 package differential
 
 import (
+	"bytes"
+	"encoding/binary"
 	"fmt"
 	"slices"
 	"strconv"
@@ -46,15 +48,37 @@ func markedNotices(r *wire.Response) (marked []string) {
 	return marked
 }
 
-// sortedLines returns the rows, the lines of COPY, and the marked notices.
+// sortedLines returns the rows, including those of COPY, and the marked notices.
 func sortedLines(r *wire.Response) []string {
 	lines := markedNotices(r)
-	lines = slices.AppendSeq(lines, strings.Lines(string(r.Copied)))
+	lines = append(lines, copiedRows(r.Copied)...)
 	for _, row := range r.Rows {
 		lines = append(lines, strings.Join(lists.Map(row, formatValue), "|"))
 	}
 	slices.Sort(lines)
 	return lines
+}
+
+// binaryCopyHeader is the signature of binary COPY, with no flags and no extension.
+const binaryCopyHeader = "PGCOPY\n\xff\r\n\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00"
+
+// copiedRows splits the data of COPY into lines, or into a header, tuples and a trailer if it is binary.
+func copiedRows(data []byte) []string {
+	rest, isBinary := bytes.CutPrefix(data, []byte(binaryCopyHeader))
+	if !isBinary {
+		return slices.Collect(strings.Lines(string(data)))
+	}
+	rows := []string{binaryCopyHeader}
+	for len(rest) >= 2 {
+		end := 2
+		for fields := int16(binary.BigEndian.Uint16(rest)); fields > 0 && end+4 <= len(rest); fields-- {
+			length := int32(binary.BigEndian.Uint32(rest[end:])) // -1 for NULL
+			end = min(end+4+max(int(length), 0), len(rest))
+		}
+		rows = append(rows, string(rest[:end]))
+		rest = rest[end:]
+	}
+	return append(rows, string(rest))
 }
 
 func formatValue(v []byte) string {

@@ -60,11 +60,11 @@ func (d *Difference) filtersRows() bool {
 	return d.Mentions("from", "update") && d.Mentions("where", "join", "having", "limit", "exists")
 }
 
-// readsComputingView reports whether the statement names a view with a call or a subquery, whose
-// errors depend on the plan like those of its own expressions.
-func (d *Difference) readsComputingView() bool {
+// readsViewWithSubquery reports whether the statement names a view with a subquery. Whether that
+// raises an error depends on the plan, as for a subquery of the statement itself.
+func (d *Difference) readsViewWithSubquery() bool {
 	return slices.ContainsFunc(d.Related, func(s *corpus.Statement) bool {
 		view, ok := s.Tree.(*tree.CreateView)
-		return ok && !view.Materialized && d.Mentions(s.Defines()) && strings.Contains(tree.String(view.Query), "(")
+		return ok && !view.Materialized && d.Mentions(s.Defines()) && strings.Contains(tree.String(view.Query), "(SELECT ")
 	})
 }

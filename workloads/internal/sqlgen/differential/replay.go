@@ -142,11 +142,14 @@ func canUndo(step Step) bool {
 	return !step.ControlsTransaction() && !mayCommitInParts(step.Statement) && !step.Mentions("database") && !sqlclient.HasClass(step.Got.Code, "25", "2D")
 }
 
-// mayHaveLocked reports whether a statement with advisory locks has failed on a value or a sequence's
-// name. A plan may evaluate that before or after the locks, and the error does not release them.
+// mayHaveLocked reports whether a statement that changes the session's advisory locks has failed on a value
+// or a sequence's name. A plan may raise the error before or after those changes, which no error undoes.
 func mayHaveLocked(step Step) bool {
 	failedLate := excuse.ValueError(step.Got.Code, step.Got.Message) || step.Got.Code == "42P01" && step.Mentions("nextval", "currval", "setval", "regclass")
-	return failedLate && usesAdvisoryLocks(step.Statement)
+	forSession := func(word string) bool {
+		return strings.Contains(word, "_advisory_") && !strings.Contains(word, "_xact_")
+	}
+	return failedLate && slices.ContainsFunc(step.Words, forSession)
 }
 
 // judge compares one result, and decides whether the replay can continue.
@@ -173,7 +176,7 @@ func (r *replayer) judge(step Step, want *wire.Response, undone bool) {
 	r.diverged = !undone && !cosmetic && !bothFailed && !d.onlyReads()
 }
 
-// cause returns the name of the excuse for a difference, or "". An internal error of ours has none.
+// cause returns the name of the excuse for a difference, or "". An internal error of the database has no excuse.
 func (r *replayer) cause(d *Difference) string {
 	if d.Got.Code == serial.CodeInternal || d.Want.Code == serial.CodeInternal && !r.ref.isPostgres {
 		return ""
@@ -183,7 +186,7 @@ func (r *replayer) cause(d *Difference) string {
 		return listed
 	}
 	ours := excuse.Difference{SQL: d.SQL, Code: d.Got.Code, Message: d.Got.Message, OtherCode: d.Want.Code, OtherMessage: d.Want.Message}
-	theirs := excuse.Difference{SQL: d.SQL, Code: d.Want.Code, Message: d.Want.Message, Unoptimized: true, Indirect: d.readsComputingView()}
+	theirs := excuse.Difference{SQL: d.SQL, Code: d.Want.Code, Message: d.Want.Message, Unoptimized: true, Indirect: d.readsViewWithSubquery()}
 	switch {
 	case r.excuses.Allows(ours, excuse.RowOrder):
 		return excuse.RowOrder.String()

@@ -55,6 +55,17 @@ func TestUnspecifiedResultsAreListed(t *testing.T) {
 	wantMismatches(t, builtIn(), e, 0)
 }
 
+// The rows of binary COPY can have any order, but their values count.
+func TestBinaryCopyIsComparedByRows(t *testing.T) {
+	e := recordScript(t, "COPY (TABLE t ORDER BY k DESC) TO STDOUT (FORMAT binary)")
+	last := &e.Steps[len(e.Steps)-1]
+	last.Statement = corpus.Parse("COPY t TO STDOUT (FORMAT binary)")
+	wantMismatches(t, builtIn(), e, 0)
+
+	last.Got.Copied[len(last.Got.Copied)-3] = 'b'
+	wantMismatches(t, builtIn(), e, 1)
+}
+
 // TestMisorderedColumns checks that a NaN excuses only the conditions on its own column.
 func TestMisorderedColumns(t *testing.T) {
 	ref := startPostgres(t)

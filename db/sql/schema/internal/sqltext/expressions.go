@@ -178,7 +178,8 @@ func CheckStorable(x tree.Expr, where string, columns bool) error {
 	return err
 }
 
-// checkWithoutQuery is Storable, but may allow columns. Computed columns and indexes must also be pure.
+// checkWithoutQuery returns an error for a subquery, an aggregate or a window function, and for a column
+// unless columns is set. In computed columns and indexes it also refuses impure functions.
 func checkWithoutQuery(x tree.Expr, where string, columns bool) error {
 	var err *sqlstate.Error
 	fail := func(code sqlstate.Code, format string, at int) {
