@@ -437,7 +437,7 @@ SELECT '-2'::int2::int8 AS x, -2 AS other FROM (VALUES (1)) t (a) GROUP BY GROUP
   => x|other: NULL|-2; -2|-2
 SELECT 'a'::text AS x, 'a'::text AS y, a FROM (VALUES (1)) t (a) GROUP BY GROUPING SETS (a, 'a'::text) ORDER BY 3 NULLS LAST
   => x|y|a: NULL|a|1; a|a|NULL
-SELECT DISTINCT 'a'::text AS x, a FROM (VALUES (1)) t (a) GROUP BY GROUPING SETS (a, 'a'::text) ORDER BY 'a'::text NULLS LAST
+SELECT DISTINCT 'a'::text AS x, a FROM (VALUES (1)) t (a) GROUP BY GROUPING SETS (a, 'a'::text) ORDER BY a NULLS LAST, 'a'::text
   => x|a: NULL|1; a|NULL
 SELECT 'a' AS x, a FROM (VALUES (1)) t (a) GROUP BY GROUPING SETS (a, 'a'::text) ORDER BY 2 NULLS LAST
   => x|a: a|1; a|NULL
