@@ -15,13 +15,14 @@ import (
 	"simulacrum/db/sql/tree"
 )
 
-// Add adds a constraint other than a primary key. If rows is set, existing rows must satisfy it.
+// Add adds a constraint other than a primary key, if its name is free. If rows is set, existing rows must satisfy it.
 func Add(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, rows bool) error {
 	if e.Job != nil && d.NotValid {
 		return ddl.ErrWhole
 	}
-	// In PostgreSQL, a check or foreign key may have the name of an index.
-	besideIndex := e.Session.Postgres && (d.Ref != nil || d.Check != nil) && tabledesc.ConstraintNamed(t, d.Name) == nil && t.IndexNamed(d.Name) != nil && !t.IndexNamed(d.Name).IsUnique()
+	// A check or foreign key may have the name of an index that is no constraint. That holds in both
+	// dialects, so that the output of SHOW CREATE is valid in both.
+	besideIndex := (d.Ref != nil || d.Check != nil) && tabledesc.ConstraintNamed(t, d.Name) == nil && t.IndexNamed(d.Name) != nil && !t.IndexNamed(d.Name).IsUnique()
 	if d.Name != "" && tabledesc.FreeName(t, d.Name) != d.Name && !besideIndex {
 		return sqlstate.New(sqlstate.DuplicateObject, "duplicate constraint name: %q", d.Name).At(d.Position())
 	}
