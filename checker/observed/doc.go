@@ -10,7 +10,7 @@
 // The order of commit timestamps is the witness: if every transaction fits into it, they are serializable, phantoms
 // included. That takes O(n log n) time and O(n) memory, n being what was read and written, whatever is in the spans.
 //
-// A read counts for that only once its transaction has committed, and only for the keys that it returned or named.
+// A read makes older reads stale only once its transaction has committed, and only for the keys that it returned or named.
 //
 // Below Serializable, each read is judged at its own snapshot. In addition, no other transaction may write a
 // row between the read that locks or updates it and the commit.

@@ -187,7 +187,8 @@ func TestReaderPublishesItsOwnSnapshot(t *testing.T) {
 	}
 }
 
-// A routine takes later snapshots than its statement, which then returns to its own.
+// A routine takes a later snapshot than its statement. The commit must publish it, although SaveStep
+// has restored the earlier one.
 func TestReaderPublishesNestedSnapshot(t *testing.T) {
 	runTxnScript(t, "", func(s txnScript) {
 		asked := 0

@@ -11,7 +11,7 @@ import (
 )
 
 // attemptTimeout returns how long to wait for one replica's response before sending the batch again.
-// A batch that may wait for a lock without end gets no limit.
+// For most batches there is no limit other than their deadline.
 func (o *op) attemptTimeout(toLeaseholder bool) time.Duration {
 	switch ba := o.ba; {
 	case o.safe && ba.ReadsOnly() && (ba.Txn == nil || o.near && !toLeaseholder):
@@ -26,11 +26,16 @@ func (o *op) attemptTimeout(toLeaseholder bool) time.Duration {
 		}
 		// A new attempt restarts the timers of a lock wait, so they must be able to expire in one.
 		return max(timeout, 2*ba.LockTimeout, 2*ba.Txn.DeadlockTimeout)
-	case ba.Patient && ba.Deadline == 0 && len(ba.Requests) == 1 && ba.Requests[0].Method() == kv.HeartbeatTxn:
-		// A request that only creates the record waits for no lock, but its session holds table locks.
+	case ba.Patient && ba.Deadline == 0 && onlyCreatesRecord(ba):
+		// While the response is missing, the session's table locks block other sessions.
 		return min(o.r.set.timeout, time.Duration(knobTimeout.Default))
 	}
 	return math.MaxInt64
+}
+
+// onlyCreatesRecord reports whether a batch creates a transaction's record without waiting for any lock.
+func onlyCreatesRecord(ba *kv.BatchRequest) bool {
+	return len(ba.Requests) > 0 && ba.Requests[0].Method() == kv.HeartbeatTxn && (len(ba.Requests) == 1 || ba.WaitPolicy == kv.WaitError)
 }
 
 // attemptTimedOut returns the result of an attempt that the replica gave up before executing it.

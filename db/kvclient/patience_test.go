@@ -71,8 +71,13 @@ func TestDroppedCommitIsSentAgain(t *testing.T) {
 	}
 }
 
-// A weak transaction creates its record in a request of its own if its first batch has several keys.
+// A weak transaction creates its record together with a single write, and before several.
 func TestDroppedRecordCreationIsSentAgain(t *testing.T) {
+	dropRecordCreation(t, &kv.PutRequest{Key: keys.Key("a")})
+	dropRecordCreation(t, &kv.PutRequest{Key: keys.Key("a")}, &kv.PutRequest{Key: keys.Key("b")})
+}
+
+func dropRecordCreation(t *testing.T, writes ...kv.Request) {
 	f := newToy(t, 1, []time.Duration{0}, map[string]int64{knobTimeout.Name: knobTimeout.Max})
 	dropped, written := false, false
 	f.mishap = func(ba *kv.BatchRequest) string {
@@ -86,11 +91,11 @@ func TestDroppedRecordCreationIsSentAgain(t *testing.T) {
 	g.p.Go("client", func(task env.Task) {
 		tx, _ := g.db.Begin(task, kv.TxnOptions{Isolation: kv.ReadCommitted, WriteLatest: true})
 		tx.BePatient()
-		_, err := tx.Batch(task, kv.Header{}, &kv.PutRequest{Key: keys.Key("a")}, &kv.PutRequest{Key: keys.Key("b")})
+		_, err := tx.Batch(task, kv.Header{}, writes...)
 		written = err == nil
 	})
 	f.s.RunUntil(f.s.Now().Add(time.Duration(knobTimeout.Default) + time.Second))
 	if !dropped || !written {
-		t.Errorf("dropped %t, written %t", dropped, written)
+		t.Errorf("%d writes: dropped %t, written %t", len(writes), dropped, written)
 	}
 }

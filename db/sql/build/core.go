@@ -243,12 +243,15 @@ func (c *core) grouped(e scalar.Expr) scalar.Expr {
 		return b.m.Var(c.keys[i].out)
 	}
 	if x, ok := e.(*scalar.Var); ok {
+		if c.groups != nil && !c.inFrom(x.Col) {
+			return e // an outer column keeps its value, even if a key simplifies to it
+		}
 		for _, k := range c.keys {
 			if k.col == x.Col {
 				return b.m.Var(k.out)
 			}
 		}
-		// Without some rules, a key that simplifies to the column is computed into another one.
+		// If the session has switched rules off, a key such as coalesce(x) has another column than x.
 		if i := slices.IndexFunc(c.keys, func(k groupKey) bool { return k.text == memo.Text(e) }); i >= 0 {
 			return b.m.Var(c.keys[i].out)
 		}

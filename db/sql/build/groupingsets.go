@@ -26,15 +26,12 @@ func (c *core) bindKeys(list []result) {
 	}
 }
 
-// bindConstantKeys does the same where a key's typed constant or parameter is repeated: in ORDER BY, in
-// DISTINCT ON, and in the first such item. Later items keep their value, as in PostgreSQL.
+// bindConstantKeys replaces the repetitions of a key's typed constant or parameter with that key. As in
+// PostgreSQL, only one item of the select list becomes the key, and the others keep their value.
 func (c *core) bindConstantKeys(list []result, order []sortKey, on []scalar.Expr) {
 	for _, k := range c.keys {
-		if len(k.items) > 0 {
-			continue
-		}
 		out := c.b.m.Var(k.out)
-		if i := slices.IndexFunc(list, func(r result) bool { return !r.unknown && k.isConstant(r.x) }); i >= 0 {
+		if i := slices.IndexFunc(list, func(r result) bool { return !r.unknown && k.isConstant(r.x) }); i >= 0 && len(k.items) == 0 {
 			list[i] = result{name: list[i].name, x: out}
 		}
 		for i := range order {

@@ -441,3 +441,12 @@ SELECT DISTINCT 'a'::text AS x, a FROM (VALUES (1)) t (a) GROUP BY GROUPING SETS
   => x|a: NULL|1; a|NULL
 SELECT 'a' AS x, a FROM (VALUES (1)) t (a) GROUP BY GROUPING SETS (a, 'a'::text) ORDER BY 2 NULLS LAST
   => x|a: a|1; a|NULL
+SELECT DISTINCT 'a'::text AS x, a FROM (VALUES (1)) t (a) GROUP BY GROUPING SETS (a, 1) ORDER BY a NULLS LAST, 'a'::text
+  => x|a: NULL|1; a|NULL
+SELECT (SELECT o.x FROM (VALUES (1)) t (a) GROUP BY GROUPING SETS (a, coalesce(o.x)) ORDER BY a NULLS LAST LIMIT 1) AS x FROM (VALUES (7)) o (x)
+  => x: 7
+
+-- A check cannot have the name of an exclusion constraint.
+CREATE TABLE excluding (r int4range, CONSTRAINT apart EXCLUDE USING gist (r WITH &&))
+ALTER TABLE excluding ADD CONSTRAINT apart CHECK (r IS NOT NULL)
+  => error 42710

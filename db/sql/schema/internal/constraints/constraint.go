@@ -15,15 +15,28 @@ import (
 	"simulacrum/db/sql/tree"
 )
 
+// IsNameTaken reports whether a new constraint has a name that it cannot have in t. A check or foreign key
+// may have that of a plain index. This holds in both dialects, so that SHOW CREATE is valid in both.
+func IsNameTaken(t *catalog.Table, d *tree.ConstraintDef) bool {
+	if d.Name == "" {
+		return false
+	}
+	if tabledesc.ConstraintNamed(t, d.Name) != nil {
+		return true
+	}
+	x := t.IndexNamed(d.Name)
+	if x != nil && !x.IsUnique() && x.Exclusion == nil && (d.Ref != nil || d.Check != nil) {
+		return false
+	}
+	return tabledesc.FreeName(t, d.Name) != d.Name
+}
+
 // Add adds a constraint other than a primary key, if its name is free. If rows is set, existing rows must satisfy it.
 func Add(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, rows bool) error {
 	if e.Job != nil && d.NotValid {
 		return ddl.ErrWhole
 	}
-	// A check or foreign key may have the name of an index that is no constraint. That holds in both
-	// dialects, so that the output of SHOW CREATE is valid in both.
-	besideIndex := (d.Ref != nil || d.Check != nil) && tabledesc.ConstraintNamed(t, d.Name) == nil && t.IndexNamed(d.Name) != nil && !t.IndexNamed(d.Name).IsUnique()
-	if d.Name != "" && tabledesc.FreeName(t, d.Name) != d.Name && !besideIndex {
+	if IsNameTaken(t, d) {
 		return sqlstate.New(sqlstate.DuplicateObject, "duplicate constraint name: %q", d.Name).At(d.Position())
 	}
 	if IsDeferrableUnique(d) {

@@ -97,7 +97,7 @@ func applyCommand(e *ddl.Statement, t *catalog.Table, c tree.AlterCommand) error
 	case *tree.AlterColumn:
 		return columns.Alter(e, t, c)
 	case *tree.AddConstraint:
-		if c.IfNotExists && c.Constraint.Name != "" && tabledesc.FreeName(t, c.Constraint.Name) != c.Constraint.Name {
+		if c.IfNotExists && constraints.IsNameTaken(t, c.Constraint) {
 			return nil
 		}
 		return constraints.AddToExisting(e, t, c.Constraint)
