@@ -443,7 +443,7 @@ SELECT 'a' AS x, a FROM (VALUES (1)) t (a) GROUP BY GROUPING SETS (a, 'a'::text)
   => x|a: a|1; a|NULL
 SELECT DISTINCT 'a'::text AS x, a FROM (VALUES (1)) t (a) GROUP BY GROUPING SETS (a, 1) ORDER BY a NULLS LAST, 'a'::text
   => x|a: NULL|1; a|NULL
-SELECT (SELECT o.x FROM (VALUES (1)) t (a) GROUP BY GROUPING SETS (a, coalesce(o.x)) ORDER BY a NULLS LAST LIMIT 1) AS x FROM (VALUES (7)) o (x)
+SELECT (SELECT o.x FROM (VALUES (1)) t (a) GROUP BY GROUPING SETS (a, coalesce(NULL, o.x)) ORDER BY a NULLS LAST LIMIT 1) AS x FROM (VALUES (7)) o (x)
   => x: 7
 
 -- A check cannot have the name of an exclusion constraint.
