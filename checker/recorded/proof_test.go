@@ -144,3 +144,26 @@ func corrupted(r *rand.Rand, v history.Value) history.Value {
 	}
 	return history.Int(r.Int64N(5))
 }
+
+// Two transactions overwrite the version that both have read, and a third continues from one of them.
+// Each order of the two chains has a cycle, and the check of the evidence must see that those are all orders.
+func TestProofOfLostUpdateWithSuccessor(t *testing.T) {
+	h := &history.History{}
+	for i, step := range []struct{ read, write int64 }{{0, 1}, {1, 2}, {1, 3}, {3, 4}} {
+		actions := []history.Action{{F: history.Write, Key: "k", Arg: history.Int(step.write)}}
+		if step.read != 0 {
+			actions = slices.Insert(actions, 0, history.Action{F: history.Read, Key: "k", Result: history.Int(step.read)})
+		}
+		h.Ops = append(h.Ops, history.Op{ID: i, Client: strconv.Itoa(i), Return: 10, Outcome: history.OK, Actions: actions})
+	}
+	m, _ := Find("rw-register")
+	verdicts, err := m.Judge(h, Options{Consistency: "causal-cerone"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, v := range verdicts {
+		if v.Check == "evidence" && v.Valid != checker.OK {
+			t.Error(v)
+		}
+	}
+}

@@ -3,13 +3,14 @@ package verify
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
 )
 
-// Anomaly confirms what was found: its cycle or, where no read shows the order of some
-// writes, one cycle for each way in which they could have been ordered.
+// Anomaly returns an error unless the history confirms the anomaly's cycle. Where no read shows the
+// order of some writes, it requires a cycle for each possible order.
 func Anomaly(h *history.History, a *graph.Anomaly, o graph.Options) error {
 	if a.Cases == nil {
 		return Cycle(h, a.Cycle, o)
@@ -26,10 +27,7 @@ func Anomaly(h *history.History, a *graph.Anomaly, o graph.Options) error {
 			if first == nil || then == nil || !changes(first, g.Key) || !changes(then, g.Key) {
 				return fmt.Errorf("case %d assumes an order of operations %d and %d, which do not both write %s", i, g.First, g.Then, g.Key)
 			}
-			// Two who read the same version and wrote then descend from one writer.
-			if a, b := v.eldest(first, g.Key), v.eldest(then, g.Key); a != b {
-				first, then = a, b
-			}
+			first, then = v.branches(first, then, g.Key)
 			set = append(set, order{g.Key, first, then})
 		}
 		sets = append(sets, set)
@@ -49,10 +47,22 @@ type order struct {
 
 func (o order) reversed() order { return order{o.key, o.then, o.first} }
 
-// eldest goes back from a writer that read the key first to the writer of what it read, and
-// on. Nobody can have written between those, so that they come before or after another
-// writer together.
-func (v *cycleCheck) eldest(op *history.Op, key string) *history.Op {
+// branches returns, for two writers of a key, the first writer in the ancestry of each that the other lacks.
+// No write can come between a writer and the version that it read, so those two have the same order.
+// If one writer descends from the other, branches returns them unchanged.
+func (v *cycleCheck) branches(a, b *history.Op, key string) (_, _ *history.Op) {
+	ofA, ofB := v.ancestry(a, key), v.ancestry(b, key)
+	for i := range min(len(ofA), len(ofB)) {
+		if ofA[i] != ofB[i] {
+			return ofA[i], ofB[i]
+		}
+	}
+	return a, b
+}
+
+// ancestry returns the chain of writers that ends in op, in which each has read the write of the one before.
+func (v *cycleCheck) ancestry(op *history.Op, key string) []*history.Op {
+	chain := []*history.Op{op}
 	for range v.h.Ops {
 		before := op
 		for _, r := range v.readings(op) {
@@ -67,8 +77,10 @@ func (v *cycleCheck) eldest(op *history.Op, key string) *history.Op {
 			break
 		}
 		op = before
+		chain = append(chain, op)
 	}
-	return op
+	slices.Reverse(chain)
+	return chain
 }
 
 // writer finds who wrote a value, and did not fail.
