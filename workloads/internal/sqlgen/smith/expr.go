@@ -86,7 +86,7 @@ func (g *Generator) likelyType(sc *scope) Type {
 	return g.Type().base()
 }
 
-// anyExpr returns an expression of any type.
+// anyExpr returns an expression of any type that can be sorted and grouped.
 func (g *Generator) anyExpr(sc *scope, depth int) term {
 	if len(sc.refs) > 0 && (depth <= 0 || g.chance(50)) {
 		return pick(g, sc.refs).term
@@ -94,11 +94,19 @@ func (g *Generator) anyExpr(sc *scope, depth int) term {
 	if depth > 0 && g.use(Functions, 40) {
 		// Choosing the function first reaches those whose result type no column has.
 		if f := pick(g, g.catalog.byKind[scalarFunction]); g.callable(f) && (!f.varies || g.vary(20)) {
-			return g.call(f, g.bind(f, sc), sc, depth-1)
+			return asSortable(g.call(f, g.bind(f, sc), sc, depth-1))
 		}
 	}
 	t := g.likelyType(sc)
 	return term{g.expr(t, sc, depth), t}
+}
+
+// asSortable casts x to text if its type has no equality or order.
+func asSortable(x term) term {
+	if x.typ.is("point", "box") {
+		return term{"(" + x.sql + ")::TEXT", textType}
+	}
+	return x
 }
 
 // expr returns an expression of type t, which has no modifier.

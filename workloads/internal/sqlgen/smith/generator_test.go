@@ -4,6 +4,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"simulacrum/db/sql/builtins"
+	"simulacrum/db/sql/types"
 )
 
 func testCatalog() *Catalog {
@@ -50,6 +53,34 @@ func TestLabelsOfIncompleteEnumAreNotListed(t *testing.T) {
 	}
 	if complete, incomplete := listings(false), listings(true); complete == 0 || incomplete > 0 {
 		t.Errorf("%d calls list the labels of a complete enum, and %d those of an incomplete one", complete, incomplete)
+	}
+}
+
+// Any expression can become a key of ORDER BY, so none may have a type that the database cannot sort.
+func TestExpressionsCanBeSorted(t *testing.T) {
+	c := testCatalog()
+	c.functions = nil
+	for _, s := range builtins.Signatures() {
+		for _, name := range s.Params {
+			if typ := types.Named(name); typ != nil && s.Extension == "" && builtins.CheckComparable(typ, "ordering") != nil {
+				c.functions = append(c.functions, &function{name: "unordered", kind: scalarFunction, result: Type{Name: name}})
+			}
+		}
+	}
+	c.index()
+	g := New(testCatalog(), Options{Seed: 1, Postgres: true, Enable: AllFeatures})
+	g.CreateSchema()
+	g.catalog.byKind[scalarFunction] = c.byKind[scalarFunction]
+	calls := 0
+	for range 500 {
+		x := g.anyExpr(emptyScope(), 1)
+		if typ := types.Named(x.typ.Name); typ != nil && builtins.CheckComparable(typ, "ordering") != nil {
+			t.Fatalf("%s has the type %s", x.sql, x.typ.Name)
+		}
+		calls += strings.Count(x.sql, "unordered(")
+	}
+	if calls == 0 {
+		t.Error("no expression calls a function with such a result")
 	}
 }
 
