@@ -146,7 +146,7 @@ func corrupted(r *rand.Rand, v history.Value) history.Value {
 }
 
 // Two transactions overwrite the version that both have read, and a third continues from one of them.
-// Each order of the two chains has a cycle, and the check of the evidence must see that those are all orders.
+// Each order of the two chains has a cycle, and the verifier must accept these cases as exhaustive.
 func TestProofOfLostUpdateWithSuccessor(t *testing.T) {
 	h := &history.History{}
 	for i, step := range []struct{ read, write int64 }{{0, 1}, {1, 2}, {1, 3}, {3, 4}} {

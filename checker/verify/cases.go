@@ -47,9 +47,9 @@ type order struct {
 
 func (o order) reversed() order { return order{o.key, o.then, o.first} }
 
-// branches returns, for two writers of a key, the first writer in the ancestry of each that the other lacks.
-// No write can come between a writer and the version that it read, so those two have the same order.
-// If one writer descends from the other, branches returns them unchanged.
+// branches returns the writers at which the ancestries of a and b diverge, or a and b if one descends from
+// the other. If the two chains interleave, an update is lost. Otherwise a and b are ordered as those
+// writers are. Proofs by cases are made only for models that forbid lost updates.
 func (v *cycleCheck) branches(a, b *history.Op, key string) (_, _ *history.Op) {
 	ofA, ofB := v.ancestry(a, key), v.ancestry(b, key)
 	for i := range min(len(ofA), len(ofB)) {

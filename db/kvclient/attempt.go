@@ -26,15 +26,15 @@ func (o *op) attemptTimeout(toLeaseholder bool) time.Duration {
 		}
 		// A new attempt restarts the timers of a lock wait, so they must be able to expire in one.
 		return max(timeout, 2*ba.LockTimeout, 2*ba.Txn.DeadlockTimeout)
-	case ba.Patient && ba.Deadline == 0 && onlyCreatesRecord(ba):
+	case ba.Patient && ba.Deadline == 0 && createsRecordWithoutWaiting(ba):
 		// While the response is missing, the session's table locks block other sessions.
 		return min(o.r.set.timeout, time.Duration(knobTimeout.Default))
 	}
 	return math.MaxInt64
 }
 
-// onlyCreatesRecord reports whether a batch creates a transaction's record without waiting for any lock.
-func onlyCreatesRecord(ba *kv.BatchRequest) bool {
+// createsRecordWithoutWaiting reports whether a batch creates a transaction's record without waiting for any lock.
+func createsRecordWithoutWaiting(ba *kv.BatchRequest) bool {
 	return len(ba.Requests) > 0 && ba.Requests[0].Method() == kv.HeartbeatTxn && (len(ba.Requests) == 1 || ba.WaitPolicy == kv.WaitError)
 }
 

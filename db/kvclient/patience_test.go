@@ -71,7 +71,7 @@ func TestDroppedCommitIsSentAgain(t *testing.T) {
 	}
 }
 
-// A weak transaction creates its record together with a single write, and before several.
+// A weak transaction creates its record in the batch of a single write. Several writes follow in a second batch.
 func TestDroppedRecordCreationIsSentAgain(t *testing.T) {
 	dropRecordCreation(t, &kv.PutRequest{Key: keys.Key("a")})
 	dropRecordCreation(t, &kv.PutRequest{Key: keys.Key("a")}, &kv.PutRequest{Key: keys.Key("b")})

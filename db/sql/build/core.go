@@ -251,7 +251,7 @@ func (c *core) grouped(e scalar.Expr) scalar.Expr {
 				return b.m.Var(k.out)
 			}
 		}
-		// If the session has switched rules off, a key such as coalesce(x) has another column than x.
+		// If the session has switched rules off, a key such as coalesce(NULL, x) is computed into a different column from x.
 		if i := slices.IndexFunc(c.keys, func(k groupKey) bool { return k.text == memo.Text(e) }); i >= 0 {
 			return b.m.Var(c.keys[i].out)
 		}

@@ -101,7 +101,7 @@ func (g *Generator) anyExpr(sc *scope, depth int) term {
 	return term{g.expr(t, sc, depth), t}
 }
 
-// asSortable casts x to text if its type has no equality or order.
+// asSortable casts x to text if it is a point or a box, which have no equality or order.
 func asSortable(x term) term {
 	if x.typ.is("point", "box") {
 		return term{"(" + x.sql + ")::TEXT", textType}

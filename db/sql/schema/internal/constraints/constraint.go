@@ -15,8 +15,8 @@ import (
 	"simulacrum/db/sql/tree"
 )
 
-// IsNameTaken reports whether a new constraint has a name that it cannot have in t. A check or foreign key
-// may have that of a plain index. This holds in both dialects, so that SHOW CREATE is valid in both.
+// IsNameTaken reports whether the name of a new constraint conflicts with one in t. A check or foreign key
+// may share its name with a non-unique index. This holds in both dialects, so that SHOW CREATE is valid in both.
 func IsNameTaken(t *catalog.Table, d *tree.ConstraintDef) bool {
 	if d.Name == "" {
 		return false
