@@ -196,7 +196,7 @@ type Op struct {
 	// Stale: the client asked for the past, at TS. Such an operation only reads,
 	// and owes nothing to real time.
 	Stale bool
-	// Interactive is set for a transaction that sends its requests one by one on a connection.
+	// Interactive marks a transaction that sends its requests one by one. Only driver.Transact sets it.
 	// Consistency checks ignore it, and history files do not store it.
 	Interactive bool
 	// Purpose separates the workload's requests from the simulator's own. Consistency checks ignore

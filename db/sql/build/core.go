@@ -189,7 +189,7 @@ func (c *core) keyOf(e tree.Expr, items []tree.SelectItem) []int {
 	unfolded := b.known(b.expr(p, e))
 	x := b.f.Expr(unfolded)
 	text, written := memo.Text(b.f.Canonical().Expr(unfolded)), memo.Text(unfolded)
-	// A grouping set can have one of two keys that only simplification makes equal, such as a and coalesce(a).
+	// A grouping set can have one of two keys that only simplification makes equal, such as a and coalesce(NULL, a).
 	i := slices.IndexFunc(c.keys, func(k groupKey) bool {
 		return k.text == text && (!c.hasSets || k.written == written) && k.repeats == repeats && (!repeats || slices.Contains(k.items, item))
 	})

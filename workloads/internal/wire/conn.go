@@ -50,9 +50,12 @@ func Encode(messages ...pgproto3.FrontendMessage) (data []byte) {
 	return data
 }
 
+// BinaryCopyHeader is the signature of binary COPY, with no flags and no extension.
+const BinaryCopyHeader = "PGCOPY\n\xff\r\n\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00"
+
 // BinaryCopy returns rows in the binary format of COPY. A nil value is NULL.
 func BinaryCopy(rows [][][]byte) []byte {
-	out := []byte("PGCOPY\n\xff\r\n\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00")
+	out := []byte(BinaryCopyHeader)
 	for _, row := range rows {
 		out = binary.BigEndian.AppendUint16(out, uint16(len(row)))
 		for _, v := range row {

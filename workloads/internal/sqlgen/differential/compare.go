@@ -59,16 +59,13 @@ func sortedLines(r *wire.Response) []string {
 	return lines
 }
 
-// binaryCopyHeader is the signature of binary COPY, with no flags and no extension.
-const binaryCopyHeader = "PGCOPY\n\xff\r\n\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00"
-
 // copiedRows splits the data of COPY into lines, or into a header, tuples and a trailer if it is binary.
 func copiedRows(data []byte) []string {
-	rest, isBinary := bytes.CutPrefix(data, []byte(binaryCopyHeader))
+	rest, isBinary := bytes.CutPrefix(data, []byte(wire.BinaryCopyHeader))
 	if !isBinary {
 		return slices.Collect(strings.Lines(string(data)))
 	}
-	rows := []string{binaryCopyHeader}
+	rows := []string{wire.BinaryCopyHeader}
 	for len(rest) >= 2 {
 		end := 2
 		for fields := int16(binary.BigEndian.Uint16(rest)); fields > 0 && end+4 <= len(rest); fields-- {
