@@ -31,6 +31,20 @@ func TestPoliciesOnSeveralNodes(t *testing.T) {
 	}
 }
 
+func TestViewDefinitionNamesColumnsOnlyIfStarHasGrown(t *testing.T) {
+	g := openGateway(t, sqltest.New(t, 1), 0, "")
+	g.expect(t, "SET dialect = postgresql; CREATE TABLE t (a int); CREATE VIEW v AS SELECT * FROM t", "")
+	const plain = "SELECT * FROM public.t"
+	for _, step := range [][2]string{
+		{"CREATE INDEX ON t ((a % 16))", plain},
+		{"ALTER TABLE t ADD b int", "SELECT a FROM (" + plain + ") AS v"},
+		{"ALTER TABLE t DROP b", plain},
+	} {
+		g.expect(t, step[0], "")
+		g.expect(t, "SELECT pg_get_viewdef('v'::regclass) AS def", "def: "+step[1]+";")
+	}
+}
+
 // viewGrammar extends hierarchyGrammar. Its few names make renamed columns collide with others.
 var viewGrammar = map[string][]string{
 	"tab":  {"p", "p", "q"},

@@ -102,6 +102,13 @@ func (b *Builder) markRecord(x scalar.Expr) scalar.Expr {
 	return x
 }
 
+// isRecord reports whether an operand that is compared with a row is one value. A placeholder always
+// is, although it has no type yet when its first use is built.
+func (b *Builder) isRecord(x scalar.Expr) bool {
+	_, placeholder := x.(*scalar.Placeholder)
+	return placeholder || b.records[x]
+}
+
 // compareRecords applies PostgreSQL's rule to the result of an operator: a NULL field makes the
 // equality of two lists of values NULL, but inside a record it equals another NULL. The other operators
 // keep the rule of lists, since NULL fields sort in another place here.
@@ -110,7 +117,7 @@ func (b *Builder) compareRecords(e scalar.Expr, operands []scalar.Expr) scalar.E
 	switch {
 	case !ok || b.cockroach() || c.Left.Type().Family != types.TupleFamily || c.Op != scalar.EQ && c.Op != scalar.NE:
 		return e
-	case b.records[operands[0]] || b.records[operands[1]]:
+	case slices.ContainsFunc(operands, b.isRecord):
 		return builtins.CompareAsRecords(c)
 	}
 	return builtins.CompareFieldsAsRecords(c)

@@ -99,6 +99,7 @@ func (f *fromer) alias(q *query, a tree.Alias, name string, ordinality bool, pos
 	cols := q.cols
 	n := 0
 	for i := range cols {
+		cols[i].scalar = false // a subquery or a join around the function has rows
 		if a.Name != "" || cols[i].table == "" {
 			cols[i].table = name
 		}
@@ -346,7 +347,7 @@ func (f *fromer) function(e *tree.FuncRef, left *scope) *query {
 	p := &place{s: left, clause: inFromFunction}
 	set := &memo.ProjectSet{Input: b.f.Add(&memo.Values{Rows: [][]scalar.Expr{{}}})}
 	var cols []column
-	name, named := "", false
+	name, named, isRow := "", false, false
 	var expanded memo.ColSet // the results of routines, which have their own rules for rows
 	for _, x := range e.Funcs {
 		fn, ok := x.(*tree.Func)
@@ -357,6 +358,7 @@ func (f *fromer) function(e *tree.FuncRef, left *scope) *query {
 			if call, isRoutine := b.resolveRoutine(p, fn, false); call != nil {
 				s, c, own := b.routineTable(call, e.Alias, e.Position())
 				set.Funcs, cols, named = append(set.Funcs, s), append(cols, c...), own
+				isRow = call.Result.Family == types.TupleFamily
 				expanded = expanded.Union(memo.SetOf(s.Cols...))
 				continue
 			} else if isRoutine {
@@ -374,6 +376,7 @@ func (f *fromer) function(e *tree.FuncRef, left *scope) *query {
 				return b.nothing()
 			}
 			set.Funcs, cols = append(set.Funcs, *s), append(cols, c...)
+			named = !b.cockroach() && c[0].name != fn.Name[len(fn.Name)-1] // it has an OUT parameter
 			continue
 		}
 		v := b.f.Expr(b.known(b.expr(p, x)))
@@ -384,14 +387,18 @@ func (f *fromer) function(e *tree.FuncRef, left *scope) *query {
 	if len(cols) == 1 && e.Alias.Name != "" && !named {
 		cols[0].name = e.Alias.Name // AS x names the column as well
 	}
-	if e.Alias.Types != nil && !named && !b.cockroach() && !slices.ContainsFunc(cols, func(c column) bool { return b.typeOf(c.id).Family == types.TupleFamily }) {
+	if e.Alias.Types != nil && expanded.Empty() && !b.cockroach() && !slices.ContainsFunc(cols, func(c column) bool { return b.typeOf(c.id).Family == types.TupleFamily }) {
 		b.failf(e.Position(), sqlstate.SyntaxError, `a column definition list is only allowed for functions returning "record"`)
 	}
 	for _, t := range e.Alias.Types {
 		b.typeName(t)
 	}
 	isComposite := func(c column) bool { return !expanded.Has(c.id) && b.typeOf(c.id).CompositeID() != 0 }
-	return f.alias(b.expandComposites(&query{rel: b.f.Add(set), cols: cols}, isComposite), e.Alias, name, e.Ordinality, e.Position())
+	q := f.alias(b.expandComposites(&query{rel: b.f.Add(set), cols: cols}, isComposite), e.Alias, name, e.Ordinality, e.Position())
+	if len(q.cols) == 1 && !isRow && !b.cockroach() && !slices.ContainsFunc(cols, isComposite) {
+		q.cols[0].scalar = true
+	}
+	return q
 }
 
 // statementRef builds [SHOW ...] and [INSERT ... RETURNING ...].

@@ -37,17 +37,24 @@ type recordField struct {
 	base scalar.Expr
 }
 
-// recordCall returns the JSON argument of a call and the columns of its result. columns is the
+// recordResult describes the rows that a call returns.
+type recordResult struct {
+	fields []recordField
+	domain *types.Type // the type of the first argument, if that is a domain
+}
+
+// recordCall returns the JSON argument of a call and the form of its result. columns is the
 // alias of a call in FROM.
-func (b *Builder) recordCall(p *place, e *tree.Func, form recordForm, columns tree.Alias) (scalar.Expr, []recordField) {
+func (b *Builder) recordCall(p *place, e *tree.Func, form recordForm, columns tree.Alias) (scalar.Expr, recordResult) {
 	pos := e.Position()
 	if len(e.Args) != 1 && !form.populate || len(e.Args) != 2 && form.populate {
 		b.failf(pos, sqlstate.UndefinedFunction, "function %s with %d arguments does not exist", form.name, len(e.Args))
-		return nil, nil
+		return nil, recordResult{}
 	}
 	var fields []recordField
+	var domain *types.Type
 	if form.populate {
-		fields = b.baseFields(p, e.Args[0])
+		fields, domain = b.baseFields(p, e.Args[0])
 	}
 	json := b.expr(p, e.Args[len(e.Args)-1])
 	want := types.JSONType
@@ -65,12 +72,12 @@ func (b *Builder) recordCall(p *place, e *tree.Func, form recordForm, columns tr
 	case fields == nil:
 		b.failf(pos, sqlstate.FeatureNotSupported, "could not determine row type for result of %s", form.name)
 	}
-	return b.implicit(json, want, pos), fields
+	return b.implicit(json, want, pos), recordResult{fields, domain}
 }
 
-// baseFields returns the fields of the first argument of jsonb_populate_record. NULL::t stands for
-// the columns of table t.
-func (b *Builder) baseFields(p *place, arg tree.Expr) (fields []recordField) {
+// baseFields returns the fields of the first argument of jsonb_populate_record, and its type if that
+// is a domain. NULL::t stands for the columns of table t.
+func (b *Builder) baseFields(p *place, arg tree.Expr) (fields []recordField, domain *types.Type) {
 	if t := b.nullRowOf(arg); t != nil {
 		b.use(&t.Header)
 		for i := range t.Columns {
@@ -78,7 +85,7 @@ func (b *Builder) baseFields(p *place, arg tree.Expr) (fields []recordField) {
 				fields = append(fields, recordField{c.Name, memo.Null(c.Type)})
 			}
 		}
-		return fields
+		return fields, nil
 	}
 	row := b.args(p, &tree.Func{Args: []tree.Expr{arg}})[0]
 	t := row.Type()
@@ -92,7 +99,10 @@ func (b *Builder) baseFields(p *place, arg tree.Expr) (fields []recordField) {
 		}
 		fields = append(fields, recordField{name, b.known(b.fieldAt(row, i, arg.Position()))})
 	}
-	return fields
+	if t.DomainID != 0 {
+		domain = t
+	}
+	return fields, domain
 }
 
 // nullRowOf returns the table t if x is NULL::t, and else nil.
@@ -156,7 +166,7 @@ func (b *Builder) jsonRecordTable(p *place, ref *tree.FuncRef, e *tree.Func, for
 	if len(ref.Funcs) > 1 {
 		b.failf(e.Position(), sqlstate.FeatureNotSupported, "%s beside other functions in ROWS FROM is not supported", form.name)
 	}
-	json, fields := b.recordCall(p, e, form, ref.Alias)
+	json, result := b.recordCall(p, e, form, ref.Alias)
 	if b.err != nil {
 		return b.nothing()
 	}
@@ -164,17 +174,22 @@ func (b *Builder) jsonRecordTable(p *place, ref *tree.FuncRef, e *tree.Func, for
 	rel := b.f.Add(&memo.ProjectSet{Input: b.f.Add(&memo.Values{Rows: [][]scalar.Expr{{}}}), Funcs: []plan.SetFunc{objects}})
 	var cols []column
 	var items []memo.Item
-	for _, f := range fields {
+	row := b.recordRow(b.m.Var(objects.Cols[0]), result)
+	for i, f := range result.fields {
 		id := b.m.NewCol(f.name, f.base.Type())
 		cols = append(cols, column{id: id, name: f.name})
-		items = append(items, memo.Item{Col: id, X: b.f.Expr(b.checkDomains(f.value(b.m.Var(objects.Cols[0])), f.base.Type()))})
+		value := b.fieldAt(row, i, e.Position())
+		if fields, ok := row.(*scalar.Tuple); ok { // a column then converts only its own field
+			value = fields.Items[i]
+		}
+		items = append(items, memo.Item{Col: id, X: b.f.Expr(value)})
 	}
 	return &query{rel: b.f.Project(rel, memo.ColSet{}, items), cols: cols}
 }
 
 // jsonRecordValue builds a call in an expression, whose value is a row.
 func (b *Builder) jsonRecordValue(p *place, e *tree.Func, form recordForm) scalar.Expr {
-	object, fields := b.recordCall(p, e, form, tree.Alias{})
+	object, result := b.recordCall(p, e, form, tree.Alias{})
 	if b.err != nil || form.set && !b.allowsSets(p, e.Position()) {
 		return memo.Null(types.UnknownType)
 	}
@@ -183,11 +198,19 @@ func (b *Builder) jsonRecordValue(p *place, e *tree.Func, form recordForm) scala
 		p.core.addSet(objects)
 		object = b.m.Var(objects.Cols[0])
 	}
+	return b.recordRow(object, result)
+}
+
+// recordRow returns the row that a JSON object stands for. It checks the domains of the fields, and that of the row.
+func (b *Builder) recordRow(object scalar.Expr, result recordResult) scalar.Expr {
 	row := &scalar.Tuple{}
 	var labels []string
-	for _, f := range fields {
+	for _, f := range result.fields {
 		row.Items, labels = append(row.Items, b.checkDomains(f.value(object), f.base.Type())), append(labels, f.name)
 	}
 	row.Typ = types.TupleOf(typesOf(row.Items), labels)
+	if result.domain != nil {
+		return b.checkDomains(b.coerce(row, result.domain, types.Explicit, 0), result.domain)
+	}
 	return row
 }

@@ -23,6 +23,9 @@ type column struct {
 	unknown  bool // its values are literals whose type nothing has decided
 	null     bool // each of them is the literal NULL
 	under    bool // a column of USING, whose name alone means the merged one
+	// scalar is set for the result of a function in FROM that returns no rows of fields. The name of its
+	// table then stands for the value.
+	scalar bool
 	// padded is set if an outer join may add rows of NULLs for the column's table. witness is then a
 	// column that is NULL in exactly those rows; 0 if there is none.
 	padded  bool
@@ -147,7 +150,7 @@ func bareNull(x scalar.Expr) bool {
 	return memo.IsNullConst(x) && x.Type().Family == types.UnknownFamily
 }
 
-// wholeRow finds a table by its alias: SELECT t FROM t is a row.
+// wholeRow finds a table by its alias: SELECT t FROM t is a row, unless t is a scalar function.
 func (b *Builder) wholeRow(s *scope, e *tree.ColumnRef) scalar.Expr {
 	if len(e.Parts) != 1 {
 		return nil
@@ -160,7 +163,7 @@ func (b *Builder) wholeRow(s *scope, e *tree.ColumnRef) scalar.Expr {
 					cols = append(cols, c)
 				}
 			}
-			if len(cols) == 1 && cols[0].name == e.Parts[0] {
+			if len(cols) == 1 && (cols[0].scalar || cols[0].name == e.Parts[0]) {
 				return b.m.Var(cols[0].id)
 			}
 			return b.rowOf(noteRead(nil, cols...))

@@ -158,7 +158,8 @@ func (s *Source) viewQuery(t *catalog.Table) string {
 	}
 	grown := slices.ContainsFunc(t.View.DependsOn, func(id catalog.ID) bool {
 		used, err := s.Catalog.TableByID(id)
-		return err == nil && used.NextColumn > t.View.Known[id]
+		// NextColumn would also count hidden columns, and those of changes that were rolled back.
+		return err == nil && slices.ContainsFunc(used.RowColumns(), func(c *catalog.Column) bool { return c.ID >= t.View.Known[id] })
 	})
 	switch list := strings.Join(names, ", "); {
 	case t.View.NamesColumns:

@@ -450,3 +450,43 @@ SELECT (SELECT o.x FROM (VALUES (1)) t (a) GROUP BY GROUPING SETS (a, coalesce(N
 CREATE TABLE excluding (r int4range, CONSTRAINT apart EXCLUDE USING gist (r WITH &&))
 ALTER TABLE excluding ADD CONSTRAINT apart CHECK (r IS NOT NULL)
   => error 42710
+
+-- A parameter is one value, so a NULL field of it equals another NULL.
+PREPARE equal_rows AS SELECT $1 = (1, NULL::int), (1, NULL::int) <> $2, $3 IN ((1, NULL::int), (4, 5))
+EXECUTE equal_rows ((1, 2), (1, 2), (1, NULL::int))
+  => ?column?|?column?|?column?: f|t|t
+PREPARE matching_rows AS SELECT CASE (1, NULL::int) WHEN $1 THEN 1 ELSE 0 END, NULLIF($2, (1, NULL::int))
+EXECUTE matching_rows ((1, NULL::int), (1, NULL::int))
+  => case|nullif: 1|NULL
+
+-- The alias of a scalar function stands for its value, and does not rename an OUT parameter.
+SELECT *, e, e.value FROM jsonb_array_elements_text('[1]') AS e
+  => value|e|value: 1|1|1
+SELECT * FROM json_array_elements('[1]') WITH ORDINALITY AS e
+  => value|ordinality: 1|1
+SELECT * FROM jsonb_object_keys('{"a": 1}') AS e
+  => e: a
+SELECT e -> 'a' AS a FROM jsonb_array_elements('[{"a": 1}]') AS e GROUP BY value
+  => a: 1
+SELECT e, f, jsonb_array_elements FROM generate_series(1, 1) AS e (x), lower('A') AS f (y), jsonb_array_elements('[2]')
+  => e|f|jsonb_array_elements: 1|a|2
+SELECT e, s FROM generate_series(1, 1) WITH ORDINALITY AS e, (SELECT * FROM generate_series(1, 1) AS e (x)) AS s
+  => e|s: 1|(1)
+CREATE TYPE single AS (a int); CREATE FUNCTION singles() RETURNS SETOF single LANGUAGE sql AS 'SELECT 1'; CREATE FUNCTION ones() RETURNS TABLE (a int) LANGUAGE sql AS 'SELECT 1'
+SELECT s, o, u FROM singles() AS s, ones() AS o, unnest(ARRAY[ROW(1)::single]) AS u
+  => s|o|u: (1)|1|(1)
+SELECT * FROM jsonb_array_elements('[1]') AS e (x jsonb)
+  => error 42601
+
+-- A row from JSON has to satisfy its domain.
+CREATE TYPE bounds AS (low int, high int); CREATE DOMAIN ordered AS bounds CHECK ((VALUE).low <= (VALUE).high)
+SELECT jsonb_populate_record(ROW(1, 2)::ordered, '{"high": 0}')
+  => error 23514
+SELECT low FROM jsonb_populate_recordset(NULL::ordered, '[{"low": 1, "high": 0}]')
+  => error 23514
+SELECT *, json_populate_record(ROW(1, 2)::ordered, '{"low": 0}') AS r FROM jsonb_populate_record(ROW(1, 2)::ordered, '{"high": 3}')
+  => low|high|r: 1|3|(0,2)
+
+-- DROP may repeat a name.
+CREATE COLLATION repeated (provider = icu, locale = 'de'); CREATE EXTENSION fuzzystrmatch
+DROP COLLATION repeated, repeated; DROP EXTENSION fuzzystrmatch, fuzzystrmatch

@@ -94,9 +94,19 @@ func AlterCollation(e *ddl.Statement, s *tree.AlterCollation) error {
 	return editSchemaObjects(e, in, func(in *catalog.Schema) { in.SetPartOwner("collation", c.Name, h.Owner) })
 }
 
+// distinctNames returns the names of a DROP without repetitions, which PostgreSQL allows.
+func distinctNames(s *tree.Drop) (names []tree.TableName) {
+	for _, n := range s.Names {
+		if !slices.ContainsFunc(names, func(o tree.TableName) bool { return o.Schema == n.Schema && o.Table == n.Table }) {
+			names = append(names, n)
+		}
+	}
+	return names
+}
+
 // DropCollations runs DROP COLLATION.
 func DropCollations(e *ddl.Statement, s *tree.Drop) error {
-	for _, n := range s.Names {
+	for _, n := range distinctNames(s) {
 		c, in := e.Catalog.Collation(0, n.Table)
 		if c == nil || n.Schema != "" && n.Schema != in.Name {
 			if !s.IfExists {

@@ -103,7 +103,7 @@ func CreateExtension(e *ddl.Statement, s *tree.CreateExtension) error {
 
 // DropExtensions runs DROP EXTENSION.
 func DropExtensions(e *ddl.Statement, s *tree.Drop) error {
-	for _, n := range s.Names {
+	for _, n := range distinctNames(s) {
 		x, in := e.Catalog.Extension(n.Table)
 		if x == nil && s.IfExists && n.Table != DefaultExtension {
 			e.Runner.Notice("extension %q does not exist, skipping", n.Table)
