@@ -2,6 +2,7 @@ package corpus
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"simulacrum/db/sql/parser"
@@ -30,7 +31,7 @@ func (s *Script) add(text string) []*Statement {
 		}
 		s.Statements = append(s.Statements, example)
 	}
-	return s.Statements[start:]
+	return slices.Clone(s.Statements[start:])
 }
 
 // extract returns the statements of a test file, whose format it detects.
@@ -69,7 +70,8 @@ func (s *Script) addRecords(text string) {
 	}
 }
 
-// addLines reads statements or expressions, one on each line, with results after "=>" or "!=".
+// addLines reads statements or expressions, one on each line, with results after "=>" or "!=". Several
+// statements on a line are one query.
 func (s *Script) addLines(text string) {
 	var added []*Statement
 	for line := range strings.Lines(text) {
@@ -81,6 +83,8 @@ func (s *Script) addLines(text string) {
 			}
 			if exhausts.MatchString(line) {
 				s.dropEndless(len(added))
+			} else if strings.Contains(line, " error ") {
+				s.rollBack(len(added))
 			}
 			continue
 		}
@@ -97,6 +101,16 @@ func (s *Script) addLines(text string) {
 		for _, example := range added {
 			example.fails = strings.HasPrefix(line[end:], " => error")
 		}
+	}
+}
+
+// rollBack puts the last n statements, which are those of a query that fails, into a transaction. The
+// test sends them as one, so the error may need that, and later examples expect no effect of them.
+func (s *Script) rollBack(n int) {
+	start := len(s.Statements) - n
+	if n > 1 && !slices.ContainsFunc(s.Statements[start:], (*Statement).ControlsTransaction) {
+		s.Statements = slices.Insert(s.Statements, start, Parse("BEGIN"))
+		s.add("ROLLBACK")
 	}
 }
 
