@@ -143,7 +143,7 @@ const (
 )
 
 // finalizedUpgrade draws an operator's steps, spreads them over the window, and aims some faults at
-// the finalization.
+// the node that finalizes and at the members that it needs.
 func (g *swarm) finalizedUpgrade() {
 	steps := g.operatorSteps()
 	slot := (g.To - g.From) / time.Duration(len(steps)+1)
@@ -176,6 +176,22 @@ func (g *swarm) finalizedUpgrade() {
 		f.At = Trigger{Probe: g.VersionReceived, Node: Any, Nth: 1 + g.Int64N(4)}
 		g.accept(f)
 	}
+	if g.one(2) {
+		g.absentMember()
+	}
+}
+
+// minAbsence is longer than a finalization waits for the answer of a member.
+const minAbsence = 4 * time.Second
+
+// absentMember stops any one node at a point of the finalization. The other aimed faults hit the node
+// that reaches the point, so they never leave it waiting for a member.
+func (g *swarm) absentMember() {
+	f := g.brief(pick(g.Rand, []Kind{Crash, Pause}))
+	f.Who = [][]string{{g.node().Name}}
+	f.For = g.between(minAbsence, 3*minAbsence)
+	f.At = Trigger{Probe: pick(g.Rand, g.FinalizationProbes), Node: Any, Nth: 1}
+	g.accept(f)
 }
 
 func stepOn(node string, kind Kind, version int64) Fault {

@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -87,6 +88,8 @@ func TestUpgradeDrawsEveryStep(t *testing.T) {
 		upgraded, finalized := map[string]bool{}, false
 		for _, f := range r.Plan.Faults {
 			switch {
+			case slices.Contains(server.UpgradeProbes(), f.At.Probe) && f.Kind == nemesis.Crash && f.Who[0][0] != nemesis.Any:
+				seen["absent member"] = true
 			case f.At.Probe == server.ProbeVersionActivated:
 				seen["fault during the finalization"] = true
 			case f.At.Probe != "":
@@ -101,7 +104,7 @@ func TestUpgradeDrawsEveryStep(t *testing.T) {
 			}
 		}
 	}
-	if len(seen) != 5 {
+	if len(seen) != 6 {
 		t.Errorf("only these were drawn: %v", seen)
 	}
 }
