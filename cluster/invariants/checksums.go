@@ -27,6 +27,8 @@ func (w *Watcher) CompareAndCount() (entries int64) {
 	return entries
 }
 
+// compareRange compares the logs and the contents of a range's living replicas, and returns the
+// number of versions and records that it has read.
 func (w *Watcher) compareRange(desc *kv.RangeDescriptor) (entries int64) {
 	type seen struct {
 		index uint64
@@ -34,11 +36,13 @@ func (w *Watcher) compareRange(desc *kv.RangeDescriptor) (entries int64) {
 		who   kv.ReplicaDescriptor
 	}
 	var all []seen
+	var living []cluster.Replica
 	for _, d := range desc.Replicas {
 		r := w.cluster.ReplicaAt(desc.RangeID, d)
 		if r == nil {
 			continue
 		}
+		living = append(living, r)
 		sum, n, err := checksum(r)
 		entries += n
 		if err != nil {
@@ -47,6 +51,7 @@ func (w *Watcher) compareRange(desc *kv.RangeDescriptor) (entries int64) {
 		}
 		all = append(all, seen{r.State().AppliedIndex, sum, d})
 	}
+	w.checkLogsMatch(living)
 	for i := range all {
 		for j := i + 1; j < len(all); j++ {
 			if all[i].index != all[j].index {

@@ -1,0 +1,41 @@
+package invariants
+
+import (
+	"simulacrum/cluster"
+	"simulacrum/db/replica"
+)
+
+// comparedEntries is the number of entries at the end of each log that a sample compares. Earlier ones
+// have mostly been applied, and logCommand has compared those.
+const comparedEntries = 3
+
+// tailReader is a replica of the current build.
+type tailReader interface {
+	LogTail(n int) []replica.LogEntry
+}
+
+// checkLogsMatch checks Raft's Log Matching property on the replicas of one range: entries with the
+// same index and term have the same command, whether or not they are committed.
+func (w *Watcher) checkLogsMatch(replicas []cluster.Replica) {
+	type position struct{ index, term uint64 }
+	type held struct {
+		command string
+		by      cluster.Replica
+	}
+	first := map[position]held{}
+	for _, r := range replicas {
+		log, ok := r.(tailReader)
+		if !ok {
+			continue
+		}
+		for _, e := range log.LogTail(comparedEntries) {
+			at := position{e.Index, e.Term}
+			if other, ok := first[at]; !ok {
+				first[at] = held{e.Command, r}
+			} else if other.command != e.Command {
+				w.problem("r%d: the logs of %s and %s differ at index %d of term %d\n%s\n%s",
+					r.RangeID(), other.by.Self(), r.Self(), e.Index, e.Term, other.command, e.Command)
+			}
+		}
+	}
+}
