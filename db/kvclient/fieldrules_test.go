@@ -3,12 +3,13 @@ package kvclient
 import (
 	"testing"
 
+	"simulacrum/db/internal/fieldrule/fieldruletest"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 )
 
 func TestEveryFieldHasARule(t *testing.T) {
-	for _, problem := range stepRules.Incomplete() {
+	for _, problem := range fieldruletest.Incomplete(stepRules) {
 		t.Error(problem)
 	}
 }

@@ -6,11 +6,18 @@ import (
 	"testing"
 
 	"simulacrum/db/batcheval"
+	"simulacrum/db/internal/fieldrule/fieldruletest"
 	"simulacrum/db/kv"
 )
 
 func TestEveryFieldHasARule(t *testing.T) {
-	for _, problem := range slices.Concat(stepRules.Incomplete(), splitRules.Incomplete(), mergeRules.Incomplete(), recordRules.Incomplete(), counterRules.Incomplete()) {
+	for _, problem := range slices.Concat(
+		fieldruletest.Incomplete(stepRules),
+		fieldruletest.Incomplete(splitRules),
+		fieldruletest.Incomplete(mergeRules),
+		fieldruletest.Incomplete(recordRules),
+		fieldruletest.Incomplete(counterRules),
+	) {
 		t.Error(problem)
 	}
 }

@@ -1,9 +1,13 @@
 package store
 
-import "testing"
+import (
+	"testing"
+
+	"simulacrum/db/internal/fieldrule/fieldruletest"
+)
 
 func TestEveryFieldHasARule(t *testing.T) {
-	for _, problem := range stepRules.Incomplete() {
+	for _, problem := range fieldruletest.Incomplete(stepRules) {
 		t.Error(problem)
 	}
 }

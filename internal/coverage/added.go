@@ -63,7 +63,7 @@ func addedFunctions(revision string) (added []*table.Function, err error) {
 			return nil, err
 		}
 		for _, f := range functions {
-			if f.Body > 0 && !existed[key(f)] && exemption(f) == "" {
+			if f.Body > 0 && !existed[key(f)] && !onlyOnRealNodes(f) {
 				added = append(added, f)
 			}
 		}

@@ -15,8 +15,8 @@
 //	go run ./internal/coverage [-seeds A-B] [-since REVISION] [-scenario all] [-details]
 //
 // prints the functions that never ran and the share of executed statements in each package. -since
-// adds the newer files that are below 85 %. Code that only tests or real nodes run is counted
-// separately (figures.go).
+// adds the newer files that are below 85 %. Code that only real nodes run is counted separately
+// (figures.go).
 //
 // With -seeds, the figures are those of a new sweep, which also renews the table and ends with the
 // usual verdict. After an interruption, the same command resumes with the unfinished scenarios.

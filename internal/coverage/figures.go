@@ -19,25 +19,13 @@ import (
 // fileTarget is the percentage of a new file's statements that sweeps should execute.
 const fileTarget = 85
 
-// exemptions name the code that the figures leave out, by prefixes of "FILE:FUNCTION:".
-var exemptions = []struct {
-	reason   string
-	prefixes []string
-}{
-	{"for tests and debugging", []string{"db/sql/memo/format.go", "db/sql/memdb/", "db/sql/build/testcat/",
-		"db/replica/logtail.go", "db/internal/fieldrule/fieldrule.go:Table[T].Incomplete:"}},
-	{"only real nodes run it", []string{"db/server/health.go", "db/server/versions.go:Server.VersionsOf:",
-		"db/sql/scalar/pacer.go:detach:", "db/sql/scalar/pacer.go:remoteSession."}},
-}
+// realNodeCode has the prefixes of "FILE:FUNCTION:" for the code that the figures leave out.
+var realNodeCode = []string{"db/server/health.go", "db/server/versions.go:Server.VersionsOf:",
+	"db/sql/scalar/pacer.go:detach:", "db/sql/scalar/pacer.go:remoteSession."}
 
-// exemption returns the reason to leave out a function, or "".
-func exemption(f *table.Function) string {
-	for _, e := range exemptions {
-		if slices.ContainsFunc(e.prefixes, func(prefix string) bool { return strings.HasPrefix(f.File+":"+f.Name+":", prefix) }) {
-			return e.reason
-		}
-	}
-	return ""
+// onlyOnRealNodes reports whether no simulated node can run a function.
+func onlyOnRealNodes(f *table.Function) bool {
+	return slices.ContainsFunc(realNodeCode, func(prefix string) bool { return strings.HasPrefix(f.File+":"+f.Name+":", prefix) })
 }
 
 // reportFigures prints the coverage of the cached table, or the coverage and the verdict of -seeds.
@@ -163,8 +151,8 @@ func printPackages(out io.Writer, t *table.Table) (files map[string]tally) {
 		if strings.HasPrefix(f.File, "db/sql/") {
 			layer = "db/sql"
 		}
-		if reason := exemption(f); reason != "" {
-			layer = "left out: " + reason
+		if onlyOnRealNodes(f) {
+			layer = "left out: only real nodes run it"
 		} else {
 			files[f.File] = files[f.File].plus(sum)
 			packages[path.Dir(f.File)] = packages[path.Dir(f.File)].plus(sum)
@@ -208,7 +196,7 @@ func printUnexecuted(out io.Writer, t *table.Table, details bool) {
 	fmt.Fprintln(out, "never executed")
 	for _, f := range t.Functions() {
 		switch {
-		case exemption(f) != "":
+		case onlyOnRealNodes(f):
 		case !slices.ContainsFunc(f.Blocks, t.Executed):
 			fmt.Fprintf(out, "  %s:%d: %s\n", f.File, f.Line, f.Name)
 		case details:

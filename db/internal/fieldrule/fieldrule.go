@@ -2,14 +2,13 @@
 //
 // Wrong state often does harm only much later, or only if a rare request meets it. A rule notices it
 // in the step in which it arises. A table must cover every field, so that a change that adds a field has to
-// decide how it may change: see Table.Incomplete.
+// decide how it may change: see package fieldruletest.
 package fieldrule
 
 import (
 	"cmp"
 	"fmt"
 	"reflect"
-	"slices"
 	"strings"
 
 	"simulacrum/db/hlc"
@@ -89,13 +88,13 @@ func (t Table[T]) Broken(before, after *T) string {
 // maxFormatted limits the length of a value in a description.
 const maxFormatted = 160
 
+// format prints the field with the given path, or "nil" if a pointer on the way to it is nil.
 func format[T any](of *T, path string) string {
 	v := reflect.ValueOf(of)
 	for name := range strings.SplitSeq(path, ".") {
-		if v = reflect.Indirect(v); !v.IsValid() {
-			return "nil"
+		if v = reflect.Indirect(v); v.IsValid() {
+			v = v.FieldByName(name)
 		}
-		v = v.FieldByName(name)
 	}
 	text := formatValue(v, 3)
 	if len(text) > maxFormatted {
@@ -109,7 +108,7 @@ func format[T any](of *T, path string) string {
 func formatValue(v reflect.Value, depth int) string {
 	var parts []string
 	switch kind := v.Kind(); {
-	case kind == reflect.Pointer && v.IsNil():
+	case kind == reflect.Invalid || kind == reflect.Pointer && v.IsNil():
 		return "nil"
 	case kind <= reflect.Complex128 || kind == reflect.String:
 		return fmt.Sprint(v)
@@ -129,38 +128,4 @@ func formatValue(v reflect.Value, depth int) string {
 		}
 	}
 	return "{" + strings.Join(parts, " ") + "}"
-}
-
-// Incomplete returns a message for each field that has no entry, and for each path that names no field.
-// If an entry names a field of a nested struct, all fields of that struct need entries.
-func (t Table[T]) Incomplete() (problems []string) {
-	var paths []string
-	for _, r := range t {
-		if paths = append(paths, strings.Fields(r.Fields)...); r.Text == "" {
-			problems = append(problems, r.Fields+" has neither a rule nor a reason")
-		}
-	}
-	known := map[string]bool{}
-	var visit func(typ reflect.Type, prefix string)
-	visit = func(typ reflect.Type, prefix string) {
-		if typ.Kind() == reflect.Pointer {
-			typ = typ.Elem()
-		}
-		for i := 0; typ.Kind() == reflect.Struct && i < typ.NumField(); i++ {
-			path := prefix + typ.Field(i).Name
-			known[path] = true
-			if slices.ContainsFunc(paths, func(p string) bool { return strings.HasPrefix(p, path+".") }) {
-				visit(typ.Field(i).Type, path+".")
-			} else if !slices.Contains(paths, path) {
-				problems = append(problems, fmt.Sprintf("%s of %s has no rule: say how it may change, or why it is free", path, reflect.TypeFor[T]()))
-			}
-		}
-	}
-	visit(reflect.TypeFor[T](), "")
-	for _, path := range paths {
-		if !known[path] {
-			problems = append(problems, fmt.Sprintf("%s has no field %s", reflect.TypeFor[T](), path))
-		}
-	}
-	return problems
 }

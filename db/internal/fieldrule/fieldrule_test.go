@@ -1,9 +1,12 @@
-package fieldrule
+package fieldrule_test
 
 import (
 	"slices"
 	"strings"
 	"testing"
+
+	"simulacrum/db/internal/fieldrule"
+	"simulacrum/db/internal/fieldrule/fieldruletest"
 )
 
 type inner struct{ index, limit int }
@@ -15,11 +18,11 @@ type outer struct {
 	cache []byte
 }
 
-func rules() Table[outer] {
-	return append(While("for one id", func(a, b *outer) bool { return a.id == b.id },
-		Monotonic("state.index", func(o *outer) int { return o.state.index })),
-		Always("state.limit", "bounds the index", func(o *outer) bool { return o.state.index <= o.state.limit }),
-		Free[outer]("id cache", "any value is valid"))
+func rules() fieldrule.Table[outer] {
+	return append(fieldrule.While("for one id", func(a, b *outer) bool { return a.id == b.id },
+		fieldrule.Monotonic("state.index", func(o *outer) int { return o.state.index })),
+		fieldrule.Always("state.limit", "bounds the index", func(o *outer) bool { return o.state.index <= o.state.limit }),
+		fieldrule.Free[outer]("id cache", "any value is valid"))
 }
 
 func TestBroken(t *testing.T) {
@@ -39,12 +42,20 @@ func TestBroken(t *testing.T) {
 	}
 }
 
+func TestBrokenPrintsNilPointers(t *testing.T) {
+	rules := fieldrule.Table[outer]{fieldrule.Always("state state.index", "exists", func(o *outer) bool { return o.state != nil })}
+	got := rules.Broken(&outer{state: &inner{5, 9}}, &outer{})
+	if want := "state is nil, after {5 9}; state.index is nil, after 5"; !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want it to end with %q", got, want)
+	}
+}
+
 func TestIncomplete(t *testing.T) {
-	if got := rules().Incomplete(); got != nil {
+	if got := fieldruletest.Incomplete(rules()); got != nil {
 		t.Error(got)
 	}
-	got := append(rules()[:1], Free[outer]("id size", "")).Incomplete()
-	want := []string{"id size has neither", "state.limit of fieldrule.outer has no rule", "cache of", "fieldrule.outer has no field size"}
+	got := fieldruletest.Incomplete(append(rules()[:1], fieldrule.Free[outer]("id size", "")))
+	want := []string{"id size has neither", "state.limit of fieldrule_test.outer has no rule", "cache of", "fieldrule_test.outer has no field size"}
 	if !slices.EqualFunc(got, want, strings.HasPrefix) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -323,7 +323,7 @@ func (s *Suite) expressions() Comparison {
 func (s *Suite) statements() Comparison {
 	g := s.gen.Nondeterministic()
 	batch := []string{g.Query().SQL, g.Expression().SQL}
-	for !s.inMemory && len(batch) < 6 {
+	for len(batch) < 6 {
 		batch = append(batch, g.Inspect().SQL)
 	}
 	return Comparison{Writes: true, parts: batch, independent: true, check: func(r *run, parts []string) {
