@@ -47,3 +47,8 @@ func (x *Test) operation(name string) operation {
 	all := x.operations()
 	return all[slices.IndexFunc(all, func(o operation) bool { return o.name == name })]
 }
+
+// LeaseNeighbor gives a node the lease of the range that follows the one with the given ID.
+func (x *Test) LeaseNeighbor(t env.Task, id kv.RangeID, node kv.NodeID) {
+	x.leaseNeighbor(t, target{node: x.leaderOf(id), rangeID: id}, node)
+}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"simulacrum/db/kv"
+	"simulacrum/db/replica"
 	"simulacrum/db/server"
 	"simulacrum/db/store"
 	"simulacrum/nemesis"
@@ -17,6 +18,7 @@ const catchUpLimit = 400 * time.Millisecond
 
 // lag keeps a follower from learning of a few changes of its range. The follower then catches up from
 // the log, from a snapshot or after a restart, each of which applies the changes with its own code.
+// Its node may meanwhile hold the lease of the next range.
 func (x *Test) lag(t env.Task, at target) {
 	leader := x.leaderOf(at.rangeID)
 	if leader == 0 {
@@ -31,6 +33,9 @@ func (x *Test) lag(t env.Task, at target) {
 	name := x.machine(follower).Name()
 	x.log("%s lags", name)
 	x.lagged = true
+	if x.chance(40) {
+		x.leaseNeighbor(t, at, follower)
+	}
 	snapshots := x.Cluster.Intercept(name, snapshotMessage, nemesis.Hold)
 	if x.chance(30) { // new replicas can then start beside the lagging one
 		snapshots.Heal()
@@ -52,6 +57,25 @@ func (x *Test) lag(t env.Task, at target) {
 	appends.Heal()
 	if x.chance(50) { // most of a follower's state matters only when it serves
 		x.transferLease(t, at.rangeID, follower)
+	}
+}
+
+// leaseNeighbor gives a node the lease of the range that follows the target's. A leaseholder learns
+// of a merge by other ways than the log, so its store then knows more than its lagging replica.
+func (x *Test) leaseNeighbor(t env.Task, at target, node kv.NodeID) {
+	left, s := x.replica(at.node, at.rangeID), x.Cluster.ServerOf(node)
+	if left == nil || s == nil {
+		return
+	}
+	var right kv.RangeID
+	s.VisitReplicas(func(r *replica.Replica) bool {
+		if r.Desc().StartKey.Equal(left.Desc().EndKey) {
+			right = r.RangeID()
+		}
+		return right == 0
+	})
+	if right != 0 {
+		x.transferLease(t, right, node)
 	}
 }
 

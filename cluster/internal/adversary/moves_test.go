@@ -1,11 +1,13 @@
 package adversary_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/cluster"
 	"simulacrum/cluster/internal/adversary"
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/hlc"
@@ -90,6 +92,25 @@ func TestLeaseholderLearnsOfItsSplitFromASnapshot(t *testing.T) {
 		before := r.Desc().EndKey
 		if x.LagBehindOwn(task, "split"); snapshots == 0 || r.Desc().EndKey.Equal(before) {
 			t.Errorf("the leaseholder has %s after %d snapshots", r.Desc(), snapshots)
+		}
+	})
+}
+
+func TestFollowerGetsTheLeaseOfTheNextRange(t *testing.T) {
+	onIdleCluster(t, func(task env.Task, x *adversary.Test) {
+		right := x.Leaseholder()
+		var left kv.RangeID
+		for _, d := range x.Cluster.(*cluster.Cluster).Ranges() {
+			if d.EndKey.Equal(right.Desc().StartKey) {
+				left = d.RangeID
+			}
+		}
+		replicas := right.Desc().Replicas
+		follower := replicas[slices.IndexFunc(replicas, func(d kv.ReplicaDescriptor) bool { return d != right.Self() })]
+		x.LeaseNeighbor(task, left, follower.NodeID)
+		_ = task.Sleep(50 * time.Millisecond) // until all replicas have applied the lease
+		if got := x.Leaseholder().Self(); got != follower {
+			t.Errorf("%s has the lease, want %s", got, follower)
 		}
 	})
 }
