@@ -48,7 +48,7 @@ func (x *Test) operation(name string) operation {
 	return all[slices.IndexFunc(all, func(o operation) bool { return o.name == name })]
 }
 
-// LeaseNeighbor gives a node the lease of the range that follows the one with the given ID.
+// LeaseNeighbor transfers the lease of the range after the one with the given ID to a node.
 func (x *Test) LeaseNeighbor(t env.Task, id kv.RangeID, node kv.NodeID) {
 	x.leaseNeighbor(t, target{node: x.leaderOf(id), rangeID: id}, node)
 }

@@ -60,7 +60,7 @@ func (x *Test) lag(t env.Task, at target) {
 	}
 }
 
-// leaseNeighbor gives a node the lease of the range that follows the target's. A leaseholder learns
+// leaseNeighbor transfers the lease of the range after the target's to a node. A leaseholder learns
 // of a merge by other ways than the log, so its store then knows more than its lagging replica.
 func (x *Test) leaseNeighbor(t env.Task, at target, node kv.NodeID) {
 	left, s := x.replica(at.node, at.rangeID), x.Cluster.ServerOf(node)
