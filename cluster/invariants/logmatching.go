@@ -1,6 +1,8 @@
 package invariants
 
 import (
+	"bytes"
+
 	"simulacrum/cluster"
 	"simulacrum/db/replica"
 )
@@ -19,8 +21,8 @@ type tailReader interface {
 func (w *Watcher) checkLogsMatch(replicas []cluster.Replica) {
 	type position struct{ index, term uint64 }
 	type held struct {
-		command string
-		by      cluster.Replica
+		replica.LogEntry
+		by cluster.Replica
 	}
 	first := map[position]held{}
 	for _, r := range replicas {
@@ -31,10 +33,10 @@ func (w *Watcher) checkLogsMatch(replicas []cluster.Replica) {
 		for _, e := range log.LogTail(comparedEntries) {
 			at := position{e.Index, e.Term}
 			if other, ok := first[at]; !ok {
-				first[at] = held{e.Command, r}
-			} else if other.command != e.Command {
+				first[at] = held{e, r}
+			} else if !bytes.Equal(other.Data, e.Data) {
 				w.problem("r%d: the logs of %s and %s differ at index %d of term %d\n%s\n%s",
-					r.RangeID(), other.by.Self(), r.Self(), e.Index, e.Term, other.command, e.Command)
+					r.RangeID(), other.by.Self(), r.Self(), e.Index, e.Term, other.Command, e.Command)
 			}
 		}
 	}

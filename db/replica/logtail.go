@@ -2,11 +2,13 @@ package replica
 
 import "go.etcd.io/raft/v3/raftpb"
 
-// LogEntry describes an entry of a Raft log, for debugging.
+// LogEntry describes an entry of a Raft log, for debugging and for checks.
 type LogEntry struct {
 	Index, Term uint64
 	Committed   bool
-	Command     string
+	// Command summarizes Data, which callers must not modify.
+	Command string
+	Data    []byte
 }
 
 // LogTail returns up to n of the log's last entries. It reads only the entry cache, because a read
@@ -14,7 +16,7 @@ type LogEntry struct {
 func (r *Replica) LogTail(n int) []LogEntry {
 	var tail []LogEntry
 	for _, e := range r.log.cache[max(0, len(r.log.cache)-n):] {
-		tail = append(tail, LogEntry{Index: e.Index, Term: e.Term, Committed: e.Index <= r.hard.Commit, Command: describeEntry(&e)})
+		tail = append(tail, LogEntry{Index: e.Index, Term: e.Term, Committed: e.Index <= r.hard.Commit, Command: describeEntry(&e), Data: e.Data})
 	}
 	return tail
 }

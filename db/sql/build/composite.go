@@ -102,11 +102,11 @@ func (b *Builder) markRecord(x scalar.Expr) scalar.Expr {
 	return x
 }
 
-// isRecord reports whether an operand that is compared with a row is one value. A placeholder always
-// is, although it has no type yet when its first use is built.
+// isRecord reports whether an operand that is compared with a row is one value. A placeholder of
+// unknown type is: it becomes a record, but noteRecord cannot know that at its first use.
 func (b *Builder) isRecord(x scalar.Expr) bool {
 	_, placeholder := x.(*scalar.Placeholder)
-	return placeholder || b.records[x]
+	return b.records[x] || placeholder && x.Type().Family == types.UnknownFamily
 }
 
 // compareRecords applies PostgreSQL's rule to the result of an operator: a NULL field makes the

@@ -175,6 +175,11 @@ func (b *Builder) jsonRecordTable(p *place, ref *tree.FuncRef, e *tree.Func, for
 	var cols []column
 	var items []memo.Item
 	row := b.recordRow(b.m.Var(objects.Cols[0]), result)
+	if result.domain != nil { // unlike a projection, this is evaluated even if no column is read
+		checked := plan.SetFunc{Args: []scalar.Expr{b.f.Expr(row)}, Cols: []scalar.Col{b.m.NewCol("row", row.Type())}}
+		rel = b.f.Add(&memo.ProjectSet{Input: rel, Funcs: []plan.SetFunc{checked}})
+		row = b.m.Var(checked.Cols[0])
+	}
 	for i, f := range result.fields {
 		id := b.m.NewCol(f.name, f.base.Type())
 		cols = append(cols, column{id: id, name: f.name})

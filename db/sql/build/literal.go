@@ -196,6 +196,7 @@ func (b *Builder) arrayOf(items []scalar.Expr, pos int) scalar.Expr {
 	return &scalar.Array{Items: items, Typ: t}
 }
 
+// row builds a row constructor, in which x.* stands for the fields of x.
 func (b *Builder) row(p *place, e *tree.Row) scalar.Expr {
 	t := &scalar.Tuple{}
 	for _, x := range e.Items {
@@ -209,7 +210,7 @@ func (b *Builder) row(p *place, e *tree.Row) scalar.Expr {
 		switch {
 		case !star || item.Type().Family != types.TupleFamily:
 			t.Items = append(t.Items, item)
-		case len(e.Items) == 1 && e.Labels == nil:
+		case len(e.Items) == 1 && e.Labels == nil && item.Type().CompositeID() == 0: // a composite type would compare as one value
 			return item
 		default:
 			for i := range item.Type().Fields {

@@ -245,9 +245,13 @@ func (b *Builder) undefined(s *scope, e *tree.ColumnRef) {
 // star returns the columns into which * or t.* expands.
 func (b *Builder) star(s *scope, e *tree.Star) []column { return noteRead(e, b.starColumns(s, e)...) }
 
-// starRow builds t.* where it stands for the whole row.
+// starRow builds t.* where it stands for the whole row, or for the value of a scalar function.
 func (b *Builder) starRow(s *scope, e *tree.Star) scalar.Expr {
-	return b.rowOf(noteRead(nil, b.starColumns(s, e)...))
+	cols := noteRead(nil, b.starColumns(s, e)...)
+	if len(cols) == 1 && cols[0].scalar {
+		return b.m.Var(cols[0].id)
+	}
+	return b.rowOf(cols)
 }
 
 func (b *Builder) starColumns(s *scope, e *tree.Star) []column {

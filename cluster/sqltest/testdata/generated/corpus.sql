@@ -458,12 +458,17 @@ EXECUTE equal_rows ((1, 2), (1, 2), (1, NULL::int))
 PREPARE matching_rows AS SELECT CASE (1, NULL::int) WHEN $1 THEN 1 ELSE 0 END, NULLIF($2, (1, NULL::int))
 EXECUTE matching_rows ((1, NULL::int), (1, NULL::int))
   => case|nullif: 1|NULL
+CREATE TYPE two AS (a int, b int); CREATE FUNCTION reflexive(r two) RETURNS text LANGUAGE sql AS 'SELECT concat(r = r, ROW((r).*) = ROW((r).*))'
+SELECT reflexive(ROW(1, NULL)::two)
+  => reflexive: t
 
 -- The alias of a scalar function stands for its value, and does not rename an OUT parameter.
 SELECT *, e, e.value FROM jsonb_array_elements_text('[1]') AS e
   => value|e|value: 1|1|1
 SELECT * FROM json_array_elements('[1]') WITH ORDINALITY AS e
   => value|ordinality: 1|1
+SELECT to_jsonb(e.*), ROW(e.*) FROM jsonb_array_elements('[1]') AS e
+  => to_jsonb|row: 1|(1)
 SELECT * FROM jsonb_object_keys('{"a": 1}') AS e
   => e: a
 SELECT e -> 'a' AS a FROM jsonb_array_elements('[{"a": 1}]') AS e GROUP BY value
@@ -482,7 +487,7 @@ SELECT * FROM jsonb_array_elements('[1]') AS e (x jsonb)
 CREATE TYPE bounds AS (low int, high int); CREATE DOMAIN ordered AS bounds CHECK ((VALUE).low <= (VALUE).high)
 SELECT jsonb_populate_record(ROW(1, 2)::ordered, '{"high": 0}')
   => error 23514
-SELECT low FROM jsonb_populate_recordset(NULL::ordered, '[{"low": 1, "high": 0}]')
+SELECT count(*) FROM jsonb_populate_recordset(NULL::ordered, '[{"low": 1, "high": 0}]')
   => error 23514
 SELECT *, json_populate_record(ROW(1, 2)::ordered, '{"low": 0}') AS r FROM jsonb_populate_record(ROW(1, 2)::ordered, '{"high": 3}')
   => low|high|r: 1|3|(0,2)
@@ -490,3 +495,11 @@ SELECT *, json_populate_record(ROW(1, 2)::ordered, '{"low": 0}') AS r FROM jsonb
 -- DROP may repeat a name.
 CREATE COLLATION repeated (provider = icu, locale = 'de'); CREATE EXTENSION fuzzystrmatch
 DROP COLLATION repeated, repeated; DROP EXTENSION fuzzystrmatch, fuzzystrmatch
+
+-- A generated column cannot read the whole row.
+CREATE TABLE entire (a int, missing bool GENERATED ALWAYS AS (entire IS NULL) STORED)
+  => error 42P17
+CREATE TABLE entire (missing bool GENERATED ALWAYS AS (entire IS NULL) STORED, entire int)
+ALTER TABLE entire RENAME entire TO a
+ALTER TABLE entire ADD b bool GENERATED ALWAYS AS (entire IS NULL) STORED
+  => error 42P17

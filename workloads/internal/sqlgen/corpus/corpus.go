@@ -164,7 +164,7 @@ func (s *Script) prerequisites(start, end, limit int) []*Statement {
 	var found []*Statement
 	variables := map[string]bool{}
 	for _, earlier := range slices.Backward(s.Statements[:start]) {
-		if earlier.fails || earlier.IsQuery() || earlier.ControlsTransaction() {
+		if earlier.fails || earlier.rolledBack || earlier.IsQuery() || earlier.ControlsTransaction() {
 			continue
 		}
 		keep := needed[earlier.Defines()]

@@ -109,6 +109,9 @@ func (s *Script) addLines(text string) {
 func (s *Script) rollBack(n int) {
 	start := len(s.Statements) - n
 	if n > 1 && !slices.ContainsFunc(s.Statements[start:], (*Statement).ControlsTransaction) {
+		for _, example := range s.Statements[start:] {
+			example.rolledBack = true
+		}
 		s.Statements = slices.Insert(s.Statements, start, Parse("BEGIN"))
 		s.add("ROLLBACK")
 	}

@@ -22,3 +22,11 @@ func TestFailingQueryIsOneTransaction(t *testing.T) {
 		}
 	}
 }
+
+func TestRolledBackStatementIsNoPrerequisite(t *testing.T) {
+	script := extract("x.sql", "CREATE TABLE a (k int)\nALTER TABLE a ADD b int; TABLE b\n  => error 42P01\nTABLE a\n")
+	last := len(script.Statements) - 1
+	if got := script.prerequisites(last, last+1, maxChanges); len(got) != 1 {
+		t.Errorf("got %d prerequisites, want only CREATE TABLE", len(got))
+	}
+}

@@ -24,7 +24,8 @@ type Statement struct {
 	// instance of the database must give the same result, but PostgreSQL need not.
 	Inspects bool
 
-	fails bool // the test of the example expects an error
+	fails      bool // the test of the example expects an error
+	rolledBack bool // the example is part of a query for which the test expects one
 }
 
 var wordPattern = regexp.MustCompile(`[\pL\d_]+`)

@@ -2,10 +2,13 @@ package validate
 
 import (
 	"fmt"
+	"slices"
 
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/schema/internal/ddl"
+	"simulacrum/db/sql/schema/internal/sqltext"
+	"simulacrum/db/sql/schema/internal/tabledesc"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
@@ -37,8 +40,11 @@ func DefaultType(e *ddl.Statement, x tree.Expr, want *types.Type) error {
 }
 
 // Expressions returns an error if a default, computed column, check or index predicate of t does
-// not compile. It previews t.
+// not compile, or if a generated column reads the whole row. It previews t.
 func Expressions(e *ddl.Statement, t *catalog.Table) error {
+	if err := checkNoWholeRow(e, t); err != nil {
+		return err
+	}
 	if err := e.Preview(t); err != nil {
 		return err
 	}
@@ -51,4 +57,18 @@ func Expressions(e *ddl.Statement, t *catalog.Table) error {
 	}
 	// Planning an INSERT compiles all other stored expressions.
 	return e.Runner.Prepare(fmt.Sprintf("INSERT INTO [%d AS t] DEFAULT VALUES", t.ID))
+}
+
+// checkNoWholeRow refuses a generated column that reads the whole row, as PostgreSQL does: its stored
+// values would be outdated by the next ADD COLUMN. The hidden column of an index expression may.
+func checkNoWholeRow(e *ddl.Statement, t *catalog.Table) error {
+	if !e.Session.Postgres || t.ColumnNamed(t.Name) != nil {
+		return nil
+	}
+	for _, c := range t.Columns {
+		if !c.Hidden && slices.Contains(sqltext.ColumnsOf(c.Computed), t.Name) {
+			return tabledesc.InvalidObject("cannot use whole-row variable in the generation expression of column %q", c.Name)
+		}
+	}
+	return nil
 }
