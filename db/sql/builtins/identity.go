@@ -76,14 +76,21 @@ func AggregateByIdentity(id Identity) *scalar.Aggregate {
 // outside are functions that ask the session, the catalog or the connection, which only the gateway has.
 var outside = []func(*tables){addSystem, addCatalog, addCounters, addRandomExtensions, addAdvisoryLocks}
 
+// sentByOldBuilds also need the gateway. Their identities stay valid, because older builds put them in plans for other nodes.
+var sentByOldBuilds = []string{"default_to_database_primary_region", "pg_current_snapshot", "txid_current_snapshot"}
+
 var gatewayOnly = findGatewayOnly()
 
+// findGatewayOnly returns the names of the functions that need the gateway, whether or not they are volatile.
 func findGatewayOnly() map[string]bool {
 	b := newTables()
 	for _, add := range outside {
 		add(b)
 	}
 	out := map[string]bool{}
+	for _, name := range sentByOldBuilds {
+		out[name] = true
+	}
 	for name := range b.functions {
 		out[name] = true
 	}
