@@ -503,3 +503,14 @@ CREATE TABLE entire (missing bool GENERATED ALWAYS AS (entire IS NULL) STORED, e
 ALTER TABLE entire RENAME entire TO a
 ALTER TABLE entire ADD b bool GENERATED ALWAYS AS (entire IS NULL) STORED
   => error 42P17
+
+-- A default keeps its sequence under any search path.
+CREATE SCHEMA tickets; SET search_path = tickets; CREATE SEQUENCE ticket; CREATE TABLE issued (a bigint DEFAULT nextval('ticket'), b bigint DEFAULT nextval('ticket'::regclass))
+INSERT INTO issued DEFAULT VALUES
+ALTER TABLE issued ADD c bigint DEFAULT nextval('ticket')
+RESET search_path
+INSERT INTO tickets.issued DEFAULT VALUES
+CREATE SEQUENCE ticket START 100
+INSERT INTO tickets.issued DEFAULT VALUES
+SELECT count(*) FROM tickets.issued WHERE a + b + c < 100
+  => count: 3

@@ -11,7 +11,6 @@ import (
 	"simulacrum/db/sql/schema/internal/ddl"
 	"simulacrum/db/sql/schema/internal/lookup"
 	"simulacrum/db/sql/schema/internal/records"
-	"simulacrum/db/sql/schema/internal/sqltext"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
@@ -336,7 +335,7 @@ func FollowRename(e *ddl.Statement, seq *catalog.Table) error {
 			if err != nil || !slices.Contains(c.Sequences, seq.ID) {
 				continue
 			}
-			for _, literal := range sqltext.SequenceLiterals(x) {
+			for _, literal := range build.SequenceLiterals(x) {
 				if old := sequenceNamed(e.Catalog, literal.Value, t); old != nil && old.ID == seq.ID {
 					literal.Value = sequenceLiteral(e.Catalog, seq, t)
 				}
@@ -357,7 +356,7 @@ func callsSequence(cat *lookup.Catalog, t *catalog.Table, c *catalog.Column, seq
 		return uses
 	}
 	x, err := parser.ParseExpr(c.Default)
-	return err == nil && slices.ContainsFunc(sqltext.SequenceLiterals(x), func(literal *tree.StrLit) bool {
+	return err == nil && slices.ContainsFunc(build.SequenceLiterals(x), func(literal *tree.StrLit) bool {
 		named := sequenceNamed(cat, literal.Value, t)
 		return named == nil || named.ID == seq.ID // the search path may hide it
 	})
@@ -387,7 +386,7 @@ func sequenceNamed(c *lookup.Catalog, literal string, t *catalog.Table) *catalog
 // RecordUses records which sequences a default uses, so that they are not dropped.
 func RecordUses(cat *lookup.Catalog, t *catalog.Table, c *catalog.Column, x tree.Expr) {
 	c.Sequences = slices.Clone(c.Owns)
-	for _, literal := range sqltext.SequenceLiterals(x) {
+	for _, literal := range build.SequenceLiterals(x) {
 		if seq := sequenceNamed(cat, literal.Value, t); seq != nil && !slices.Contains(c.Sequences, seq.ID) {
 			c.Sequences = append(c.Sequences, seq.ID)
 		}

@@ -94,25 +94,6 @@ func Calls(text string, functions ...string) bool {
 	return found
 }
 
-// SequenceLiterals returns the names that an expression passes to nextval and its relatives.
-func SequenceLiterals(x tree.Expr) []*tree.StrLit {
-	var out []*tree.StrLit
-	Walk(reflect.ValueOf(x), func(n any) {
-		f, ok := n.(*tree.Func)
-		if !ok || len(f.Args) == 0 || !strings.HasSuffix(f.Name[len(f.Name)-1], "val") {
-			return
-		}
-		arg := f.Args[0]
-		if c, ok := arg.(*tree.Cast); ok {
-			arg = c.X
-		}
-		if s, ok := arg.(*tree.StrLit); ok {
-			out = append(out, s)
-		}
-	})
-	return out
-}
-
 // ParseSelect parses a text that must be a single query.
 func ParseSelect(sql string) (*tree.Select, error) {
 	all, err := parser.Parse(sql)

@@ -183,8 +183,8 @@ func fillIndexes(e *ddl.Statement, t *catalog.Table, j *records.Job, p pass, wri
 	return e.Preview(t)
 }
 
-// fillColumns computes the columns that a job adds. That is an update of rows as if the columns were public, and nothing else were
-// to be looked after.
+// fillColumns computes the columns that a job adds. It updates the rows through a descriptor in which
+// those columns are public.
 func fillColumns(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 	var set []string
 	where := ""
@@ -203,7 +203,7 @@ func fillColumns(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 			set = append(set, name+" = "+c.Computed)
 			c.Computed = ""
 		} else if e.IsVolatileDefault(t, c.Default) {
-			set = append(set, name+" = "+c.Default)
+			set = append(set, name+" = DEFAULT") // its text could name another sequence in this session
 			// Rows that were written since the job began keep the value that they got.
 			where = " WHERE " + name + " IS NULL"
 		}
