@@ -155,6 +155,10 @@ func (b *Builder) construct(p *place, e *tree.Func, name string) scalar.Expr {
 		b.failf(e.Position(), sqlstate.SyntaxError, "%s takes %d arguments, not %d", strings.ToUpper(name), n, len(e.Args))
 		return true
 	}
+	if len(e.Args) == 0 && slices.Contains([]string{"coalesce", "ifnull", "greatest", "least"}, name) {
+		b.failf(e.Position(), sqlstate.SyntaxError, "%s needs an argument", strings.ToUpper(name))
+		return memo.Null(types.UnknownType)
+	}
 	switch name {
 	case "coalesce", "ifnull":
 		args := b.args(p, e)

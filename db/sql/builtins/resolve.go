@@ -72,7 +72,10 @@ func ResolveSessionSet(s *scalar.Settings, name string, args []*types.Type) (*sc
 	list := sessionTables(s, name, args).sets[name]
 	i, params, err := choose(len(list), func(i int) ([]*types.Type, bool) { return list[i].Params, list[i].Variadic }, args, false)
 	if err == errAmbiguous && !slices.ContainsFunc(args, func(t *types.Type) bool { return t.Family != types.UnknownFamily }) {
-		i, params, err = 0, list[0].Params, nil // generate_series(NULL, NULL) is of integers, as in CockroachDB
+		// generate_series(NULL, NULL) is of integers, as in CockroachDB.
+		if first := slices.IndexFunc(list, func(f *scalar.SetFunc) bool { return len(f.Params) == len(args) }); first >= 0 {
+			i, params, err = first, list[first].Params, nil
+		}
 	}
 	if err != nil {
 		return nil, nil, functionError(err, name, args)
