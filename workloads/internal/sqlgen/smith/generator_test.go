@@ -1,6 +1,8 @@
 package smith
 
 import (
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -93,5 +95,22 @@ func TestReduce(t *testing.T) {
 	want := "SELECT f(b) FROM t ORDER BY a, b LIMIT 3"
 	if len(got) != 1 || strings.Join(strings.Fields(got[0]), " ") != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestKeysetConditionTiesWithALoadedRow(t *testing.T) {
+	g := New(testCatalog(), Options{Seed: 1})
+	column := func(name string, stored ...string) IndexColumn {
+		return IndexColumn{Column: &Column{Name: name, Type: intType, sampledAs: intType, stored: stored}}
+	}
+	key := []IndexColumn{column("a", "11", "12"), column("b", "21", "22"), column("c", "31", "32")}
+	value, seen := regexp.MustCompile(`\b\d\d\b`), map[string]bool{}
+	for range 200 {
+		parts := g.keysetCondition(key, "t", 0)
+		bound := value.FindAllString(parts[len(parts)-1], -1)
+		seen[strings.Join(bound, " ")] = true
+	}
+	if got, want := slices.Sorted(maps.Keys(seen)), []string{"11 21", "11 21 31", "11 21 32", "11 22", "21 31", "21 32"}; !slices.Equal(got, want) {
+		t.Errorf("got the bounds %q, want %q", got, want)
 	}
 }

@@ -172,7 +172,7 @@ func (g *Generator) indexCondition(u tableUse) string {
 }
 
 // conditionFor fixes a prefix of the key of x to the values of a loaded row and restricts the next
-// column to a range. It usually implies the predicate of a partial index.
+// column, or the row of the next columns, to a range. It usually implies the predicate of a partial index.
 func (g *Generator) conditionFor(x *Index, u tableUse) string {
 	var parts []string
 	row, prefix := g.Rand.IntN(1000), g.between(0, len(x.Columns))
@@ -181,6 +181,8 @@ func (g *Generator) conditionFor(x *Index, u tableUse) string {
 		parts = repeat(g.between(1, 2), func() string { return g.typedCondition(keyRef(x.Columns[0], u.alias)) })
 	case len(x.Columns) > 1 && g.chance(15):
 		parts = append(parts, g.tupleCondition(each(x.Columns, func(k IndexColumn) ref { return keyRef(k, u.alias) })))
+	case len(x.Columns) > 1 && g.chance(12):
+		parts = g.keysetCondition(x.Columns, u.alias, row)
 	case len(x.Columns) > 1 && g.chance(10): // skips the first column
 		parts = append(parts, g.pointCondition(x.Columns[1], u.alias, row))
 	default:
@@ -193,6 +195,20 @@ func (g *Generator) conditionFor(x *Index, u tableUse) string {
 		parts = append(parts, g.nearPredicate(x.Where.in(u.alias).sql))
 	}
 	return strings.Join(parts, " AND ")
+}
+
+// keysetCondition continues after or before a loaded row, as keyset pagination does: it fixes a
+// prefix of the key, and compares two or more of the next columns as a row.
+func (g *Generator) keysetCondition(key []IndexColumn, alias string, row int) []string {
+	from := g.between(0, len(key)-2)
+	compared := key[from:g.between(from+2, len(key))]
+	columns := commas(each(compared, func(k IndexColumn) string { return k.expr().in(alias).sql }))
+	values := each(compared, func(k IndexColumn) string { return g.storedValue(k.expr(), row) })
+	if last := len(compared) - 1; g.chance(70) { // the row then ties with the bound until its last field, which may be NULL
+		values[last] = g.storedValue(compared[last].expr(), g.Rand.IntN(1000))
+	}
+	parts := each(key[:from], func(k IndexColumn) string { return g.pointCondition(k, alias, row) })
+	return append(parts, "("+columns+") "+pick(g, inequalities)+" ("+commas(values)+")")
 }
 
 // nearPredicate returns p, or sometimes a similar predicate that may or may not imply it.
