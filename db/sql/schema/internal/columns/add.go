@@ -118,6 +118,10 @@ func addColumnLater(e *ddl.Statement, t *catalog.Table, c *catalog.Column) error
 	if c.Virtual || len(c.Owns) > 0 || c.OnUpdate != "" || c.Computed != "" && c.NotNull {
 		return ddl.ErrWhole
 	}
+	// The job's session has another database and search path, so it finds only the sequences that are recorded.
+	if fills && len(c.Sequences) == 0 && sqltext.Calls(c.Default, "nextval", "currval", "setval") {
+		return ddl.ErrWhole
+	}
 	if c.Default != "" && !fills {
 		var err error
 		if c.Missing, err = evaluateDefault(e, c); err != nil {
