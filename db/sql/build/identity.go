@@ -34,7 +34,7 @@ func generatedAlways(c *catalog.Column, format string) *sqlstate.Error {
 // identityDefault returns the next value of an identity column. Unlike a call of nextval, it needs
 // no privilege on the sequence.
 func (b *Builder) identityDefault(c *catalog.Column) scalar.Expr {
-	x := b.stored(inDefault, c.Default, nil, c.Type)
+	x := b.columnDefault(c)
 	if _, ok := b.cat.(catalog.SecurityReader); !ok || len(c.Sequences) != 1 {
 		return x
 	}

@@ -1,7 +1,7 @@
 package build
 
 import (
-	"strings"
+	"slices"
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/parser"
@@ -9,73 +9,82 @@ import (
 	"simulacrum/db/sql/tree"
 )
 
-// SequenceLiterals returns the names that an expression passes to nextval and its relatives.
-func SequenceLiterals(x tree.Expr) (literals []*tree.StrLit) {
+// SequenceLiteral is a name that an expression passes to nextval, currval or setval.
+type SequenceLiteral struct {
+	*tree.StrLit
+	// Late is set if the name is cast to text, which asks for a lookup at each call.
+	Late bool
+}
+
+// SequenceLiterals returns the names of sequences in an expression.
+func SequenceLiterals(x tree.Expr) (literals []SequenceLiteral) {
 	tree.Walk(x, func(n tree.Node) {
 		f, ok := n.(*tree.Func)
-		if !ok || len(f.Args) == 0 || !strings.HasSuffix(f.Name[len(f.Name)-1], "val") {
+		if !ok || len(f.Args) == 0 || !slices.Contains([]string{"nextval", "currval", "setval"}, f.Name[len(f.Name)-1]) {
 			return
 		}
-		arg := f.Args[0]
+		arg, late := f.Args[0], false
 		if c, ok := arg.(*tree.Cast); ok {
-			arg = c.X
+			arg, late = c.X, !slices.Contains(c.Type.Name, "regclass")
 		}
 		if s, ok := arg.(*tree.StrLit); ok {
-			literals = append(literals, s)
+			literals = append(literals, SequenceLiteral{s, late})
 		}
 	})
 	return literals
 }
 
-// columnDefault builds the default of a column. It uses the sequences that the default named when it
-// was defined, even if this session has another database or search path.
+// columnDefault builds the default of a column, with the sequences that it named when it was defined.
 func (b *Builder) columnDefault(c *catalog.Column) scalar.Expr {
-	text := c.Default
-	if len(c.Sequences) > 0 {
-		text = b.qualifySequences(text, c.Sequences)
-	}
-	return b.stored(inDefault, text, nil, c.Type)
+	return b.stored(inDefault, QualifiedDefault(b.cat, c), nil, c.Type)
 }
 
-// qualifySequences returns an expression with the full names of the given sequences, where this
-// session would not find them by the names that it has.
-func (b *Builder) qualifySequences(text string, sequences []catalog.ID) string {
+// QualifiedDefault returns the default of a column, with the full name of each sequence that the
+// session would not find by the stored name, because it has another database or search path.
+func QualifiedDefault(cat catalog.Reader, c *catalog.Column) string {
+	text := c.Default
+	if len(c.Sequences) == 0 {
+		return text
+	}
 	x, err := parser.ParseExpr(text)
 	if err != nil {
-		return text // stored reports the error
+		return text // whoever builds it reports the error
 	}
 	for _, literal := range SequenceLiterals(x) {
 		name, err := parser.ParseTableName(literal.Value)
-		if err != nil {
+		if err != nil || literal.Late {
 			continue
 		}
-		meant := b.sequenceAmong(sequences, *name)
-		if meant == nil {
+		// A temporary sequence belongs to one session, which finds it anyway.
+		meant := RecordedSequence(cat, c, literal.Value)
+		if meant == nil || meant.Temporary {
 			continue
 		}
-		if found, err := b.cat.Table(*name); err != nil || found.ID != meant.ID {
-			literal.Value = tree.String(b.cat.FullName(meant))
+		if found, err := cat.Table(*name); err != nil || found.ID != meant.ID {
+			literal.Value = tree.String(cat.FullName(meant))
 			text = tree.String(x)
 		}
 	}
 	return text
 }
 
-// sequenceAmong returns the only one of the sequences that can have a name, or nil.
-func (b *Builder) sequenceAmong(sequences []catalog.ID, name tree.TableName) (found *catalog.Table) {
-	for _, id := range sequences {
-		seq, err := b.cat.TableByID(id)
-		if err != nil || seq.Name != name.Table {
-			continue
-		}
-		full := b.cat.FullName(seq)
-		if name.Catalog != "" && name.Catalog != full.Catalog || name.Schema != "" && name.Schema != full.Schema {
-			continue
-		}
-		if found != nil {
-			return nil
-		}
-		found = seq
+// RecordedSequence returns the one of c.Sequences that a name in the column's default stands for, or nil.
+func RecordedSequence(cat catalog.Reader, c *catalog.Column, literal string) *catalog.Table {
+	name, err := parser.ParseTableName(literal)
+	if err != nil {
+		return nil
 	}
-	return found
+	var found []*catalog.Table
+	for _, id := range c.Sequences {
+		if seq, err := cat.TableByID(id); err == nil && seq.Name == name.Table {
+			found = append(found, seq)
+		}
+	}
+	if len(found) > 1 { // otherwise the schema does not matter, and it may have been renamed
+		found = slices.DeleteFunc(found, func(seq *catalog.Table) bool { return cat.FullName(seq).Schema != name.Schema })
+	}
+	if len(found) != 1 {
+		return nil
+	}
+	return found[0]
 }

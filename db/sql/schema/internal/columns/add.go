@@ -89,9 +89,9 @@ func Fill(e *ddl.Statement, t *catalog.Table, col *catalog.Column) error {
 		}
 		err = indexes.Rewrite(e, t, map[catalog.ColumnID]string{col.ID: col.Computed})
 	case col.Type.DomainID != 0: // even NULL has to be checked, if there are rows
-		err = indexes.Rewrite(e, t, map[catalog.ColumnID]string{col.ID: cmp.Or(col.Default, usertypes.DomainDefault(e.Catalog, col.Type), "NULL")})
+		err = indexes.Rewrite(e, t, map[catalog.ColumnID]string{col.ID: cmp.Or(build.QualifiedDefault(e.Catalog, col), usertypes.DomainDefault(e.Catalog, col.Type), "NULL")})
 	case col.Default != "" && e.IsVolatileDefault(t, col.Default):
-		err = indexes.Rewrite(e, t, map[catalog.ColumnID]string{col.ID: col.Default})
+		err = indexes.Rewrite(e, t, map[catalog.ColumnID]string{col.ID: build.QualifiedDefault(e.Catalog, col)})
 	case col.Default != "":
 		// Rows without the column read Missing, so a constant default needs no rewrite.
 		col.Missing, err = evaluateDefault(e, col)

@@ -29,7 +29,7 @@ func grantees(c *lookup.Catalog, names []string) (roles []string, err error) {
 
 // privilegesWithin is PrivilegesOf for a kind of object that has only the valid privileges.
 func privilegesWithin(names []string, valid catalog.Privileges, kind string) (catalog.Privileges, error) {
-	if kind == "FUNCTIONS" && slices.Equal(names, []string{"EXECUTE"}) {
+	if kind == "FUNCTIONS" && slices.Equal(slices.Compact(slices.Clone(names)), []string{"EXECUTE"}) {
 		return catalog.Execute, nil
 	}
 	p, err := lookup.PrivilegesOf(names)

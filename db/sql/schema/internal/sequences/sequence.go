@@ -1,6 +1,7 @@
 package sequences
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -336,7 +337,8 @@ func FollowRename(e *ddl.Statement, seq *catalog.Table) error {
 				continue
 			}
 			for _, literal := range build.SequenceLiterals(x) {
-				if old := sequenceNamed(e.Catalog, literal.Value, t); old != nil && old.ID == seq.ID {
+				old := cmp.Or(build.RecordedSequence(e.Catalog, c, literal.Value), sequenceNamed(e.Catalog, literal.Value, t))
+				if old != nil && old.ID == seq.ID {
 					literal.Value = sequenceLiteral(e.Catalog, seq, t)
 				}
 			}
@@ -356,7 +358,7 @@ func callsSequence(cat *lookup.Catalog, t *catalog.Table, c *catalog.Column, seq
 		return uses
 	}
 	x, err := parser.ParseExpr(c.Default)
-	return err == nil && slices.ContainsFunc(build.SequenceLiterals(x), func(literal *tree.StrLit) bool {
+	return err == nil && slices.ContainsFunc(build.SequenceLiterals(x), func(literal build.SequenceLiteral) bool {
 		named := sequenceNamed(cat, literal.Value, t)
 		return named == nil || named.ID == seq.ID // the search path may hide it
 	})
