@@ -39,6 +39,7 @@ type Generator struct {
 	database       string
 	setup, passage []*Statement
 	onTour         bool              // see TourGenerator
+	unchanged      bool              // RunExamples is running
 	renames        map[string]string // for all examples; roles and databases need names that no other episode has
 
 	tables       []*table
@@ -95,7 +96,8 @@ func (g *Generator) chance(percent int) bool { return g.rand.IntN(100) < percent
 
 // RunExamples runs only the examples of the episode, unchanged.
 func (g *Generator) RunExamples(session Session) {
-	g.session = session
+	g.session, g.unchanged = session, true
+	defer func() { g.unchanged = false }()
 	for _, s := range slices.Concat(g.setup, g.passage) {
 		g.runExample(s.rename(g.renames), 0)
 	}
@@ -204,7 +206,7 @@ func (g *Generator) TableReads() []*Statement {
 }
 
 // run runs a statement, and returns the response if it has succeeded. It skips nil, and statements
-// that would affect other episodes or that the reference cannot replay.
+// that would affect other episodes, that may be too large, or that the reference cannot replay.
 func (g *Generator) run(s *Statement) *wire.Response {
 	if s != nil { // a mutation or a graft can bring the name back
 		s = s.rename(map[string]string{"defaultdb": g.database})
@@ -213,6 +215,9 @@ func (g *Generator) run(s *Statement) *wire.Response {
 		s = s.withText(portable(s.SQL))
 	}
 	if s == nil || g.ended || !s.IsContained() || s.isGlobal() && !strings.Contains(s.Defines(), "_"+g.database) {
+		return nil
+	}
+	if s.joinsMany() && !g.unchanged {
 		return nil
 	}
 	if s.removesDatabase() && s.Mentions(g.database) {
@@ -259,7 +264,7 @@ func (g *Generator) runExample(s *Statement, mutated int) {
 	if !succeeded {
 		succeeded = g.run(s) != nil
 	}
-	if _, drops := s.Tree.(*tree.Drop); succeeded && !drops && s.Defines() == "" && !s.ControlsTransaction() {
+	if _, drops := s.Tree.(*tree.Drop); succeeded && !drops && s.Defines() == "" && !s.ControlsTransaction() && !s.joinsMany() {
 		g.examples = append(g.examples, s)
 	}
 }

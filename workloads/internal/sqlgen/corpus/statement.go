@@ -234,6 +234,30 @@ func (s *Statement) repeats() bool {
 	return s.Mentions("generate_series", "repeat", "lpad", "rpad", "array_fill", "loop", "recursive", "factorial", "gen_salt", "bucket_count")
 }
 
+// maxJoined is the most tables that a query may join on other rows than those of its example.
+const maxJoined = 5
+
+// joinsMany reports whether a few equal rows can make the result of a join too large for any memory.
+func (s *Statement) joinsMany() (many bool) {
+	tree.Walk(s.Tree, func(n tree.Node) {
+		if core, ok := n.(*tree.SelectCore); ok {
+			many = many || countJoined(core.From...) > maxJoined
+		}
+	})
+	return many
+}
+
+func countJoined(items ...tree.TableExpr) (n int) {
+	for _, item := range items {
+		if join, ok := item.(*tree.JoinExpr); ok {
+			n += countJoined(join.Left, join.Right)
+		} else {
+			n++
+		}
+	}
+	return n
+}
+
 // IsContained reports whether the statement is cheap, and affects only its own session and
 // database. Others would disturb concurrent episodes, or the host on which PostgreSQL runs.
 func (s *Statement) IsContained() bool {

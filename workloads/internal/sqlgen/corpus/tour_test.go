@@ -1,6 +1,11 @@
 package corpus
 
-import "testing"
+import (
+	"math/rand/v2"
+	"testing"
+
+	"simulacrum/workloads/internal/wire"
+)
 
 func TestTourHasEveryExample(t *testing.T) {
 	c, err := Load(nil)
@@ -18,5 +23,27 @@ func TestTourHasEveryExample(t *testing.T) {
 		if s := p.script.Statements[p.index]; !visited[s] {
 			t.Errorf("%s: the tour omits %s", p.script.Name, s.SQL)
 		}
+	}
+}
+
+// countingSession accepts each statement.
+type countingSession struct{ statements int }
+
+func (*countingSession) InTxn() bool { return false }
+
+func (s *countingSession) Exec(*Statement) *wire.Response {
+	s.statements++
+	return &wire.Response{}
+}
+
+func TestWideJoinRunsOnlyOnTheRowsOfItsExample(t *testing.T) {
+	wide := Parse("SELECT * FROM t a, t b, t c JOIN t d USING (k), t e, t f")
+	session := &countingSession{}
+	g := &Generator{rand: rand.New(rand.NewPCG(1, 0)), passage: []*Statement{wide}}
+	if g.RunExamples(session); session.statements != 1 || len(g.examples) != 0 {
+		t.Errorf("the example ran %d times, and %d are kept for mutations", session.statements, len(g.examples))
+	}
+	if g.run(wide) != nil || g.exec("SELECT * FROM t a, t b, t c, t d, t e") == nil {
+		t.Error("afterwards, only the narrower join should run")
 	}
 }
