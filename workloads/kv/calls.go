@@ -236,7 +236,7 @@ func (d *caller) batch(call string) []driver.Step {
 }
 
 // commit commits, usually together with a batch. The checkers learn the outcome of a lost commit
-// from the values that it has written, so a transaction that deletes also writes one.
+// from the values that it has written, so a transaction that deletes commits only if it also writes one.
 func (d *caller) commit() {
 	var steps []driver.Step
 	if !d.c.SpeaksSQL() && d.c.Rand.IntN(4) > 0 {
@@ -247,7 +247,11 @@ func (d *caller) commit() {
 	if deletes && d.Open() {
 		mark := driver.PutStep(d.keys[d.c.Rand.IntN(len(d.keys))], d.NextValue())
 		if d.c.SpeaksSQL() || len(steps) == 1 && steps[0].Op.Limit > 0 {
+			before := len(d.Actions())
 			d.Send(d.t, false, mark)
+			if d.Open() && len(d.Actions()) == before { // a lock timeout, for example, leaves the transaction open
+				return
+			}
 		} else {
 			steps = append(steps, mark)
 		}
