@@ -158,6 +158,16 @@ func (w *random) generateSchema(c *driver.Client) *generatedSchema {
 // alreadyExists lists the SQLSTATEs for creating a database, schema, relation or type twice.
 var alreadyExists = []string{"42P04", "42P06", "42P07", "42710"}
 
+// atomicSQL returns a query that runs the statements in one transaction. CREATE INDEX alone would be a job.
+// After a lost response its index would exist before it is in force, and later rows could make the job fail.
+func atomicSQL(statements []string) string {
+	sql := strings.Join(statements, "; ")
+	if len(statements) == 1 && (strings.HasPrefix(sql, "CREATE INDEX") || strings.HasPrefix(sql, "CREATE UNIQUE INDEX")) {
+		sql += "; SELECT 1"
+	}
+	return sql
+}
+
 // buildStep runs the next transaction of the next schema. A transaction that fails is split in two,
 // so that it fits the client's time-out and an error concerns a single statement. The steps of the
 // first schema count as progress, because no comparison can run without it.
@@ -170,7 +180,7 @@ func (w *random) buildStep(t env.Task, c *driver.Client) error {
 	op := c.Invoke()
 	wasUncertain := s.uncertain
 	s.uncertain = true // in case this client crashes
-	res, err := c.KV.(driver.SQL).Exec(t, strings.Join(step, "; "))
+	res, err := c.KV.(driver.SQL).Exec(t, atomicSQL(step))
 	w.Complete(c, op, res.Commit, err)
 	c.Tolerate(op, err)
 	if w.next != s || len(s.pending) != remaining || len(s.pending[0]) != len(step) { // another client has taken over

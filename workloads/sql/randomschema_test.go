@@ -85,3 +85,16 @@ func TestSetupWaitsForTableCreatedInFuture(t *testing.T) {
 		t.Error("the set-up finished while the table's commit timestamp was still in the future")
 	}
 }
+
+// "Already exists" does not show that the job of an earlier attempt will succeed.
+func TestSetupStartsNoJob(t *testing.T) {
+	const create = "CREATE UNIQUE INDEX i ON t (k)"
+	var sent []string
+	setUpSchema(t, []string{create}, func(sql string) error {
+		sent = append(sent, sql)
+		return nil
+	})
+	if len(sent) != 1 || !strings.HasPrefix(sent[0], create+"; ") {
+		t.Errorf("sent %q, want the index in a query of several statements", sent)
+	}
+}
