@@ -10,18 +10,22 @@ import (
 	"simulacrum/sim/env"
 )
 
-// With weak levels, descriptors are read in a separate transaction. After a failed commit, that must
-// not wait for the intents that the previous attempt has written to the catalog.
+// With weak levels, and AS OF SYSTEM TIME, descriptors are read in a separate transaction. After a failed
+// commit, that must not wait for the intents that the previous attempt has written to the catalog.
 func TestRetriedCatalogWriteDoesNotWaitForItself(t *testing.T) {
-	for _, query := range []string{"%s", "TABLE t; %s", "BEGIN; %s; COMMIT"} {
-		for _, write := range []string{"ANALYZE t", "ALTER TABLE t ADD n int", "TRUNCATE t"} {
-			w := sqltest.ReadCommitted(t, 1)
-			g := openGateway(t, w, 0, "")
-			g.expect(t, "CREATE TABLE t (k int PRIMARY KEY)", "")
-			sql, start, retried := fmt.Sprintf(query, write), w.Sim.Now(), failNextCommit(w)
-			_, err := g.run(sql)
-			if took := time.Duration(w.Sim.Now() - start); err != nil || !*retried || took > 5*time.Second {
-				t.Errorf("%s\nreturned %v after %s; retried: %t", sql, err, took, *retried)
+	writes := []string{"ANALYZE t", "CREATE STATISTICS s FROM t AS OF SYSTEM TIME '-1us'", "ALTER TABLE t ADD n int", "TRUNCATE t"}
+	for i, start := range []func(testing.TB, int) *sqltest.World{sqltest.New, sqltest.ReadCommitted} {
+		for _, query := range []string{"%s", "TABLE t; %s", "BEGIN; %s; COMMIT"} {
+			for _, write := range writes {
+				w := start(t, 1)
+				g := openGateway(t, w, 0, "")
+				g.expect(t, "CREATE TABLE t (k int PRIMARY KEY); SET statement_timeout = '10s'", "")
+				w.Sleep(time.Second)
+				sql, began, retried := fmt.Sprintf(query, write), w.Sim.Now(), failNextCommit(w)
+				_, err := g.run(sql)
+				if took := time.Duration(w.Sim.Now() - began); err != nil || !*retried || took > 5*time.Second {
+					t.Errorf("cluster %d: %s\nreturned %v after %s; retried: %t", i, sql, err, took, *retried)
+				}
 			}
 		}
 	}

@@ -159,7 +159,7 @@ func (w *random) generateSchema(c *driver.Client) *generatedSchema {
 var alreadyExists = []string{"42P04", "42P06", "42P07", "42710"}
 
 // atomicSQL returns a query that runs the statements in one transaction. CREATE INDEX alone would be a job.
-// After a lost response its index would exist before it is in force, and later rows could make the job fail.
+// After a lost response its name would be taken while the job still runs, and later statements would not find it.
 func atomicSQL(statements []string) string {
 	sql := strings.Join(statements, "; ")
 	if len(statements) == 1 && (strings.HasPrefix(sql, "CREATE INDEX") || strings.HasPrefix(sql, "CREATE UNIQUE INDEX")) {

@@ -138,7 +138,6 @@ func (c *Conn) editSchema(t env.Task, fn func(e *schema.Editor) error) error {
 	if err != nil {
 		return err
 	}
-	x.editsSchema = true
 	if err := x.step(); err != nil {
 		return err
 	}

@@ -65,7 +65,6 @@ func (f floatingCatalog) edit(mode advisory.Mode, fn func(*schema.Editor) error)
 		return err
 	}
 	x := f.txn
-	x.editsSchema = true
 	for {
 		savepoint, results := len(x.savepoints), f.out.mark()
 		if err := f.pushSavepoint(f.t, subtransactionName); err != nil {

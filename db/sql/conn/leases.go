@@ -168,13 +168,14 @@ func (c *Conn) upgradeCatalog(t env.Task, cause error) (*schema.Catalog, error) 
 	return cat, nil
 }
 
-// catalogForChange returns the catalog for a schema change. That must be the newest one, and everything
-// that the transaction has done so far must be valid for it.
+// catalogForChange returns the catalog for a change of the schema, of statistics or of cluster settings.
+// That must be the newest one, and everything that the transaction has done so far must be valid for it.
 func (c *Conn) catalogForChange(t env.Task) (*schema.Catalog, error) {
 	if err := c.begin(t); err != nil {
 		return nil, err
 	}
 	x := c.txn
+	x.editsSchema = true
 	if c.floats() {
 		if err := x.pinSnapshot(t); err != nil {
 			return nil, err
