@@ -143,11 +143,14 @@ func RepeatedWrite() Anomaly {
 const reordered = "a later write without an earlier one"
 
 // MissingEarlierKey hides a key from a transaction that sees a later key of the same family, which
-// the same gateway wrote. parse is that of txn.Sequential.
+// the same gateway wrote after it. parse is that of txn.Sequential.
 func MissingEarlierKey(parse func(key string) (family string, position int, ok bool)) Anomaly {
 	ordered := func(a, b *read) bool {
 		first, second := a.key.firstWrite.op, b.key.firstWrite.op
-		return first.Return < second.Call && first.Gateway == second.Gateway
+		_, from, _ := parse(a.key.name)
+		_, to, _ := parse(b.key.name)
+		// Clients share a family, so a delayed write can follow that of a later position.
+		return from < to && first.Return < second.Call && first.Gateway == second.Gateway
 	}
 	return Anomaly{name: reordered, needs: "a read of two keys that one gateway wrote in sequence", places: func(x *Index, _ Scope) []place {
 		for _, reads := range x.readsByOp() {
