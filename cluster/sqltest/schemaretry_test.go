@@ -43,3 +43,9 @@ func failNextCommit(w *sqltest.World) (failed *bool) {
 	})
 	return failed
 }
+
+func TestHistoricalStatisticsDoNotWaitForTheirOwnTransaction(t *testing.T) {
+	g := openGateway(t, sqltest.New(t, 1), 0, "")
+	g.expect(t, "CREATE TABLE t (k int PRIMARY KEY); SET statement_timeout = '10s'", "")
+	g.expect(t, "BEGIN; ANALYZE t; SELECT pg_sleep(1); CREATE STATISTICS s FROM t AS OF SYSTEM TIME '-1us'", "error 55P03")
+}

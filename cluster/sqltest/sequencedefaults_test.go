@@ -21,12 +21,14 @@ func TestDefaultUsesTheSequenceOfItsDatabase(t *testing.T) {
 	g.expect(t, "SELECT count(*) FROM other.t WHERE n < 100", "count: 2")
 }
 
-func TestDefaultNamesNoSequence(t *testing.T) {
+func TestAddedColumnLooksSequenceUpInTheSession(t *testing.T) {
 	g := openGateway(t, sqltest.New(t, 1), 0, "")
 	for _, sql := range []string{"SET dialect = cockroachdb", "CREATE DATABASE other", "SET database = other", "CREATE TABLE t AS SELECT 1 AS k"} {
 		g.expect(t, sql, "")
 	}
 	g.expect(t, "ALTER TABLE t ADD n int DEFAULT nextval('t')", "error 42809")
+	g.expect(t, "CREATE SEQUENCE s", "")
+	g.expect(t, "ALTER TABLE t ADD n int DEFAULT nextval('s'::text)", "")
 }
 
 func TestDefaultKeepsItsSequence(t *testing.T) {

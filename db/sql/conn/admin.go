@@ -78,10 +78,13 @@ func (c *Conn) alterAdmin(t env.Task, s *tree.AlterTable) error {
 	return a.Scatter(index, s.Commands[0].(*tree.Scatter))
 }
 
-// createStatistics runs CREATE STATISTICS and ANALYZE.
+// createStatistics runs CREATE STATISTICS and ANALYZE. A first attempt scans without blocking schema changes.
 func (c *Conn) createStatistics(t env.Task, s *tree.CreateStats) error {
 	if c.vars.Modes().Historical {
 		return c.checkWritable("CREATE STATISTICS")
+	}
+	if err := c.queueForRetry(t); err != nil {
+		return err
 	}
 	cat, err := c.catalogForChange(t)
 	if err != nil {
@@ -92,6 +95,11 @@ func (c *Conn) createStatistics(t env.Task, s *tree.CreateStats) error {
 		if asOf, err = c.timestampOf(t, s.AsOf, c.s.cfg.Clock.Now()); err != nil {
 			return err
 		}
+		// The past is read in a separate transaction, which would wait for this one's intents on the catalog.
+		if cat.Changed() && !cat.Floats() && !asOf.Less(c.txn.tx.ReadTimestamp()) {
+			return sqlstate.New(sqlstate.LockNotAvailable, "could not read the catalog as of system time: this transaction has changed it").
+				WithHint("Choose an earlier time, or run the statement in a transaction of its own.")
+		}
 	}
 	c.txn.steps++
 	err = c.adminContext(t, cat).CreateStatistics(s, asOf)
@@ -99,6 +107,18 @@ func (c *Conn) createStatistics(t env.Task, s *tree.CreateStats) error {
 		err = c.createStatistics(t, &tree.CreateStats{Analyze: true, Table: s.More[i]})
 	}
 	return err
+}
+
+// queueForRetry takes the turn of schema changes before a repeated scan. Frequent changes of the
+// catalog could otherwise overtake each attempt.
+func (c *Conn) queueForRetry(t env.Task) error {
+	if err := c.begin(t); err != nil {
+		return err
+	}
+	if x := c.txn; c.schema.conflicts > 0 && x.steps == 0 && x.cat == nil && !c.floats() {
+		return schema.InTurn(t, x.tx)
+	}
+	return nil
 }
 
 // vacuum runs VACUUM. Only its ANALYZE option does any work.

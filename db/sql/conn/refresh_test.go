@@ -63,7 +63,7 @@ func TestStatisticsRefreshThemselves(t *testing.T) {
 }
 
 // The historical scan waits for a writer, which waits for the scan's caller. An automatic refresh
-// forms the same cycle if it retries after it has taken the turn of schema changes.
+// forms the same cycle when it retries, since it then takes the turn of schema changes first.
 func TestHistoricalStatisticsBreakDeadlock(t *testing.T) {
 	w := sqltest.With(t, 1, leases)
 	writer, analyzer := openSession(t, w, 0), openSession(t, w, 0)
@@ -84,8 +84,8 @@ func TestHistoricalStatisticsBreakDeadlock(t *testing.T) {
 	waiting("CREATE STATISTICS")
 }
 
-// A refresh that meets a conflict after it has taken the turn keeps the turn for its retry. Its second
-// scan meets a writer that waits for the turn. The refresh must give up, or all schema changes stop.
+// A refresh meets a conflict after it has taken the turn. Its second scan would meet a writer that
+// waits for the turn, so it must release the turn first, or all schema changes stop.
 func TestRetriedRefreshReleasesTurn(t *testing.T) {
 	w := sqltest.With(t, 1, leases)
 	writer, holder := openSession(t, w, 0), openSession(t, w, 0)
@@ -113,8 +113,8 @@ func TestRetriedRefreshReleasesTurn(t *testing.T) {
 	holder.run("ROLLBACK")
 	released := w.Sim.Now()
 	queued("error 40001") // it meets the same conflict
-	if took := w.Sim.Now().Sub(released); took < time.Second {
-		t.Errorf("the writer got its turn after %v, so the refresh did not wait for it", took)
+	if took := w.Sim.Now().Sub(released); took >= time.Second {
+		t.Errorf("the writer got its turn after %v, so the refresh kept it for its retry", took)
 	}
 }
 
@@ -141,4 +141,28 @@ func TestStatisticsRefreshIsRateLimited(t *testing.T) {
 	expectRefreshes(4)
 	w.Sleep(time.Minute)
 	expectRefreshes(5)
+}
+
+// Each scan waits for a writer while another session tries to change the schema. Only the first may lose.
+func TestRetriedAnalyzeIsNotOvertaken(t *testing.T) {
+	w := sqltest.With(t, 1, leases)
+	analyzer, changer, first, second := openSession(t, w, 0), openSession(t, w, 0), openSession(t, w, 0), openSession(t, w, 0)
+	changer.run("CREATE TABLE t (k INT PRIMARY KEY)")
+	first.run("BEGIN; INSERT INTO t VALUES (1)")
+	analyzed := analyzer.start("ANALYZE t")
+	w.Sleep(time.Second)
+	second.run("BEGIN; INSERT INTO t VALUES (2)") // above the first scan's timestamp
+	changer.run("CREATE TABLE u (k INT PRIMARY KEY)")
+	first.run("ROLLBACK")
+	w.Sleep(time.Second)
+	changed := changer.start("CREATE TABLE v (k INT PRIMARY KEY)")
+	w.Sleep(time.Second)
+	first.run("BEGIN; INSERT INTO t VALUES (3)") // a third scan would wait for this row
+	w.Sleep(time.Second)
+	second.run("ROLLBACK")
+	w.Sleep(2 * time.Second)
+	second.expect("SELECT count(*) > 0 AS analyzed FROM [SHOW STATISTICS FOR TABLE t]", "analyzed\n  t\n")
+	first.run("ROLLBACK")
+	analyzed("ANALYZE")
+	changed("CREATE TABLE")
 }

@@ -44,8 +44,8 @@ type txn struct {
 	catStart     schema.Mark     // state of cat before this transaction changed it
 	lease        leaseState
 	floating     floatingState
-	claim        *lease.Claim // exclusive claim for a schema change, or nil
-	editsSchema  bool
+	claim        *lease.Claim     // exclusive claim for a schema change, or nil
+	editsSchema  bool             // this attempt may have written to the catalog, if only statistics or settings
 	usedVersions []plan.Version   // for a SchemaObserver
 	madeTables   []*catalog.Table // for a TableObserver
 

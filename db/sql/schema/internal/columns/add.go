@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/schema/internal/constraints"
 	"simulacrum/db/sql/schema/internal/ddl"
@@ -111,6 +112,15 @@ func Fill(e *ddl.Statement, t *catalog.Table, col *catalog.Column) error {
 	return nil
 }
 
+// looksUpSequence reports whether a default names a sequence that is found only when it is called.
+func looksUpSequence(c *catalog.Column) bool {
+	if len(c.Sequences) == 0 {
+		return sqltext.Calls(c.Default, "nextval", "currval", "setval")
+	}
+	x, err := parser.ParseExpr(c.Default)
+	return err == nil && slices.ContainsFunc(build.SequenceLiterals(x), func(l build.SequenceLiteral) bool { return l.Late })
+}
+
 // addColumnLater makes a new column write-only, so that a job can backfill it. It returns ErrWhole if
 // that is not possible, as for a NOT NULL column whose values may be NULL.
 func addColumnLater(e *ddl.Statement, t *catalog.Table, c *catalog.Column) error {
@@ -119,7 +129,7 @@ func addColumnLater(e *ddl.Statement, t *catalog.Table, c *catalog.Column) error
 		return ddl.ErrWhole
 	}
 	// The job's session has another database and search path, so it finds only the sequences that are recorded.
-	if fills && len(c.Sequences) == 0 && sqltext.Calls(c.Default, "nextval", "currval", "setval") {
+	if fills && looksUpSequence(c) {
 		return ddl.ErrWhole
 	}
 	if c.Default != "" && !fills {
