@@ -160,32 +160,38 @@ func (b *Base) Complete(c *Client, op *history.Op, commit Timestamp, err error) 
 }
 
 // Requirement is a kind that transactions of a run must do, and the choice of a client that may do it.
+// A kind that depends on other transactions has a Requirement for each of their choices too.
 type Requirement struct {
 	Kind   string
 	Choice int
 }
 
+// KindsOf returns the distinct kinds of the requirements.
 func KindsOf(duties []Requirement) []string {
 	var out []string
 	for _, d := range duties {
-		out = append(out, d.Kind)
+		if !slices.Contains(out, d.Kind) {
+			out = append(out, d.Kind)
+		}
 	}
 	return out
 }
 
-// Choose replaces the choice of every second client by one that may do what no transaction of the run has done yet: see draw.
+// Choose returns choice or, half of the time, one that leads to a kind that no transaction of the run has done yet.
 func (b *Base) Choose(c *Client, choice int, duties []Requirement) int {
 	owed := b.owed()
 	if len(owed) == 0 || c.Rand.IntN(2) == 0 {
 		return choice
 	}
 	want := owed[c.Rand.IntN(len(owed))]
-	for _, d := range duties {
-		if d.Kind == want {
-			return d.Choice
-		}
+	leading := slices.DeleteFunc(slices.Clone(duties), func(d Requirement) bool { return d.Kind != want })
+	switch len(leading) {
+	case 0:
+		return choice
+	case 1:
+		return leading[0].Choice
 	}
-	return choice
+	return leading[c.Rand.IntN(len(leading))].Choice
 }
 
 // ExecImplicit runs a statement that commits by itself. It is recorded with what it writes, or with what saw makes of its answer.

@@ -224,8 +224,14 @@ func (w *foreign) ReadBack(t env.Task, c *driver.Client, slot int) error {
 	return nil
 }
 
+// duties returns the kinds that a run needs. Deletions alone would leave no parent for RESTRICT to keep.
 func (w *foreign) duties() []driver.Requirement {
-	return []driver.Requirement{{Kind: kindParent, Choice: 0}, {Kind: kindGone, Choice: 1}, {Kind: kindKept, Choice: 1}, {Kind: kindChild, Choice: 2}, {Kind: kindOrphan, Choice: 2}, {Kind: kindAdopted, Choice: 3}, {Kind: kindChildGone, Choice: 4}, {Kind: kindRenumbered, Choice: 5}}
+	return []driver.Requirement{
+		{Kind: kindParent, Choice: 0}, {Kind: kindGone, Choice: 1},
+		{Kind: kindKept, Choice: 0}, {Kind: kindKept, Choice: 1}, {Kind: kindKept, Choice: 2},
+		{Kind: kindChild, Choice: 2}, {Kind: kindOrphan, Choice: 2}, {Kind: kindAdopted, Choice: 3},
+		{Kind: kindChildGone, Choice: 4}, {Kind: kindRenumbered, Choice: 5},
+	}
 }
 
 func (w *foreign) Wants() []string {
