@@ -48,7 +48,7 @@ func QualifiedDefault(cat catalog.Reader, c *catalog.Column) string {
 	}
 	x, err := parser.ParseExpr(text)
 	if err != nil {
-		return text // whoever builds it reports the error
+		return text // the caller reports the error when it builds the text
 	}
 	for _, literal := range SequenceLiterals(x) {
 		name, err := parser.ParseTableName(literal.Value)
