@@ -23,7 +23,7 @@ type column struct {
 	unknown  bool // its values are literals whose type nothing has decided
 	null     bool // each of them is the literal NULL
 	under    bool // a column of USING, whose name alone means the merged one
-	// scalar is set for the result of a function in FROM that returns no rows of fields. The name of its
+	// scalar is set for the result of a function in FROM whose type is not a row type. The name of its
 	// table then stands for the value.
 	scalar bool
 	// padded is set if an outer join may add rows of NULLs for the column's table. witness is then a

@@ -12,7 +12,7 @@ import (
 // SequenceLiteral is a name that an expression passes to nextval, currval or setval.
 type SequenceLiteral struct {
 	*tree.StrLit
-	// Late is set if the name is cast to text, which asks for a lookup at each call.
+	// Late is set if the name is cast to another type than regclass, which asks for a lookup at each call.
 	Late bool
 }
 
