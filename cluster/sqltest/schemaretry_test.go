@@ -49,3 +49,16 @@ func TestHistoricalStatisticsDoNotWaitForTheirOwnTransaction(t *testing.T) {
 	g.expect(t, "CREATE TABLE t (k int PRIMARY KEY); SET statement_timeout = '10s'", "")
 	g.expect(t, "BEGIN; ANALYZE t; SELECT pg_sleep(1); CREATE STATISTICS s FROM t AS OF SYSTEM TIME '-1us'", "error 55P03")
 }
+
+// force_retry measures from the first attempt, although each attempt to change the catalog is a new transaction.
+func TestForcedRetryOfCatalogWriteEnds(t *testing.T) {
+	for _, start := range []func(testing.TB, int) *sqltest.World{sqltest.New, sqltest.ReadCommitted} {
+		g := openGateway(t, start(t, 1), 0, "")
+		g.expect(t, "CREATE TABLE t (k int PRIMARY KEY); SET statement_timeout = '30s'", "")
+		for _, write := range []string{"ANALYZE t", "CREATE TABLE u (k int)"} {
+			if _, err := g.run(write + "; SELECT crdb_internal.force_retry('2s')"); err != nil {
+				t.Errorf("after %s: %v", write, err)
+			}
+		}
+	}
+}
