@@ -75,8 +75,15 @@ func (x *Engine) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err er
 		{40, x.commit}, {3, x.ingest}, {8, x.sync}, {12, x.pause}, {4, x.flush}, {2, x.compact}, {1, x.reclaim},
 		{4, x.openSnapshot}, {2, x.openIterator}, {4, x.closeView}, {16, x.read}, {2, x.scanFailingDisk},
 	})
+	smallDisk := x.err == nil && rng.IntN(6) == 0
+	if smallDisk {
+		x.shrinkDisk()
+	}
 	for ; calls < callsPerRound && x.err == nil; calls++ {
 		mix[rng.IntN(len(mix))]()
+	}
+	if x.err == nil && smallDisk {
+		x.restoreDisk()
 	}
 	if x.err == nil && rng.IntN(12) == 0 {
 		x.reopen()

@@ -10,10 +10,11 @@ import (
 
 var errInjected = errors.New("a read error of the test")
 
-// failingFS fails one read of a file on request.
+// failingFS fails one read of a file, or reports little free space, on request.
 type failingFS struct {
 	vfs.FS
-	countdown int // the read that brings it to 0 fails
+	countdown int    // the read that brings it to 0 fails
+	capacity  uint64 // see GetDiskUsage
 }
 
 func (fs *failingFS) Unwrap() vfs.FS { return fs.FS }
