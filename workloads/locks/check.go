@@ -11,7 +11,8 @@ import (
 	"simulacrum/workloads/driver"
 )
 
-// A run is vacuous with fewer confirmed holds, or if no attempt met another session.
+// A run is vacuous with fewer confirmed holds, if no attempt met another session, or if no read of the
+// outbox found a row.
 const minConfirmed = 50
 
 // write is a row of the table.
@@ -38,11 +39,11 @@ func (w *workload) confirmed() []*hold {
 
 // BelowQuota implements driver.Quota.
 func (w *workload) BelowQuota(*history.History) bool {
-	return len(w.confirmed()) < minConfirmed || w.conflicts == 0
+	return len(w.confirmed()) < minConfirmed || w.conflicts == 0 || !w.outbox.tested()
 }
 
 // Check implements driver.Workload. With clocks out of bounds a holder can read a stale counter or
-// a stale queue, so only the uniqueness of sequence values is checked.
+// a stale queue, so only the uniqueness of sequence values and transaction IDs is checked.
 func (w *workload) Check(h *history.History, ctx driver.Context) []checker.Verdict {
 	exclusion := checker.Verdict{Check: "mutual-exclusion", Valid: checker.OK, Details: w.unexpected,
 		Summary: fmt.Sprintf("%d confirmed holds did not overlap, and no two of %d writes had the same number", len(w.confirmed()), len(w.writes)),
@@ -58,12 +59,13 @@ func (w *workload) Check(h *history.History, ctx driver.Context) []checker.Verdi
 			tickets.Details = append(tickets.Details, decreasingTickets(w.writes)...)
 		}
 	}
-	all := []checker.Verdict{exclusion, tickets}
+	all := []checker.Verdict{exclusion, tickets, w.outbox.verdict(w.verified && !ctx.Skewed)}
 	for i := range all {
 		if v := &all[i]; len(v.Details) > 0 {
 			v.Valid, v.Summary = checker.Violation, v.Details[0]
 		} else if !w.verified || w.BelowQuota(h) {
-			v.Valid, v.Summary = checker.Vacuous, fmt.Sprintf("%d confirmed holds and %d failed attempts; final rows read: %t", len(w.confirmed()), w.conflicts, w.verified)
+			v.Valid, v.Summary = checker.Vacuous, fmt.Sprintf("%d confirmed holds and %d failed attempts; rows of the outbox found: %t; final rows read: %t",
+				len(w.confirmed()), w.conflicts, w.outbox.tested(), w.verified)
 		}
 	}
 	return all
@@ -102,10 +104,18 @@ func (w *workload) repeatedTickets() (out []string) {
 	for _, x := range w.writes {
 		all = append(all, x.ticket)
 	}
-	slices.Sort(all)
-	for i := 1; i < len(all); i++ {
-		if all[i] == all[i-1] {
-			out = append(out, fmt.Sprintf("nextval returned %d twice", all[i]))
+	for _, ticket := range repeated(all) {
+		out = append(out, fmt.Sprintf("nextval returned %d twice", ticket))
+	}
+	return out
+}
+
+// repeated sorts numbers, and returns each one that equals its predecessor.
+func repeated(numbers []int64) (out []int64) {
+	slices.Sort(numbers)
+	for i := 1; i < len(numbers); i++ {
+		if numbers[i] == numbers[i-1] {
+			out = append(out, numbers[i])
 		}
 	}
 	return out

@@ -3,7 +3,6 @@ package locks
 import (
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 
 	"simulacrum/checker/history"
@@ -154,13 +153,7 @@ func (c *client) mixWithRowLock() error {
 func (c *client) drawTickets() error {
 	n := 1 + c.Rand.IntN(1<<c.Rand.IntN(9))
 	row, err := c.query("SELECT string_agg(nextval('tickets')::TEXT, ' ') FROM generate_series(1, %d)", n)
-	for field := range strings.FieldsSeq(row) {
-		ticket, err := strconv.ParseInt(field, 10, 64)
-		if err != nil {
-			c.w.unexpected = append(c.w.unexpected, fmt.Sprintf("nextval returned %q", field))
-		}
-		c.w.drawn = append(c.w.drawn, ticket)
-	}
+	c.w.drawn = append(c.w.drawn, c.w.parseNumbers(row)...)
 	return err
 }
 
@@ -173,12 +166,25 @@ func (c *client) request(name string, shared bool) {
 	c.requested.Request(c.Now(), lock)
 }
 
+// runSideQueries sometimes draws values of the sequence, and reads the outbox.
+func (c *client) runSideQueries() (err error) {
+	if c.chance(20) {
+		err = c.drawTickets()
+	}
+	if err == nil && c.chance(15) {
+		err = c.readEvents()
+	}
+	return err
+}
+
+// useLocks is one turn of the workload "advisory-locks".
 func (c *client) useLocks() error {
 	c.requested = c.Excuses.Begin()
-	if c.chance(20) {
-		if err := c.drawTickets(); err != nil {
-			return err
-		}
+	if err := c.runSideQueries(); err != nil {
+		return err
+	}
+	if c.chance(12) {
+		return c.writeEvent()
 	}
 	if c.chance(8) {
 		return c.mixWithRowLock()

@@ -7,6 +7,9 @@
 // must not overlap in true time. Each write also takes a value of a sequence, and other statements take
 // many at once. No value may repeat.
 //
+// Some turns insert their transaction's ID into an outbox, or count its rows below the xmin of a
+// snapshot. No row may appear there later.
+//
 // In the workload "table-locks", clients insert rows while others count them under LOCK TABLE, rebuild
 // an index, create unrelated tables, or build indexes concurrently.
 //

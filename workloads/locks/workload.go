@@ -23,7 +23,7 @@ func Definition() driver.Definition {
 const (
 	database = "defaultdb"
 	schema   = `CREATE SEQUENCE IF NOT EXISTS tickets; CREATE TABLE IF NOT EXISTS contended (k INT8 PRIMARY KEY);
-		CREATE TABLE IF NOT EXISTS guarded (lock INT8, n INT8, hold INT8, ticket INT8 DEFAULT nextval('tickets'), PRIMARY KEY (lock, n, hold))`
+		CREATE TABLE IF NOT EXISTS guarded (lock INT8, n INT8, hold INT8, ticket INT8 DEFAULT nextval('tickets'), PRIMARY KEY (lock, n, hold));` + outboxSchema
 	// historyKey stands for all locks in the history, which has one operation for each turn.
 	historyKey = "advisory-locks"
 )
@@ -39,7 +39,8 @@ type workload struct {
 	unexpected []string // responses that no fault explains
 	drawn      []int64  // values of the sequence that no row stores
 	writes     []write  // the rows at the end
-	verified   bool     // writes has been read
+	outbox     outbox
+	verified   bool // writes and the outbox have been read
 }
 
 // Setup implements driver.Workload.
@@ -70,22 +71,28 @@ func (w *workload) Run(t env.Task, c *driver.Client) {
 }
 
 // Final implements driver.Workload. It takes every lock, which fails if one was never released, and
-// then reads all writes.
+// then reads the outbox and all writes.
 func (w *workload) Final(t env.Task, c *driver.Client) driver.Final {
 	sql := fmt.Sprintf("SET lock_timeout = '%v'; SELECT pg_advisory_xact_lock(0)", lockTimeout)
 	for k := range w.Keys {
 		sql += fmt.Sprintf(", pg_advisory_xact_lock(%s)", lockArguments(k+1))
 	}
-	sql += "; SELECT concat_ws(' ', lock, n, hold, ticket) FROM guarded ORDER BY lock, n, hold"
+	sql += "; " + readAllEvents + "; SELECT concat_ws(' ', lock, n, hold, ticket) FROM guarded ORDER BY lock, n, hold"
 	return driver.RetryFinal(t, "the advisory locks", func() error {
 		rows, err := sessions.Exec(sessions.Simulated(t, c), database, sql)
-		if err == nil {
-			rows = rows[min(1, len(rows)):] // the first is that of the locks
-			w.writes, w.verified = make([]write, len(rows)), true
-			for i, row := range rows {
-				if w.writes[i], err = parseWrite(row); err != nil {
-					w.unexpected = append(w.unexpected, fmt.Sprintf("the row %q: %v", row, err))
-				}
+		if err != nil {
+			return err
+		}
+		if len(rows) < 2 {
+			w.unexpected = append(w.unexpected, fmt.Sprintf("the final read returned only %q", rows))
+			return nil
+		}
+		w.outbox.committed = w.parseNumbers(rows[1]) // the first row is that of the locks
+		rows = rows[2:]
+		w.writes, w.verified = make([]write, len(rows)), true
+		for i, row := range rows {
+			if w.writes[i], err = parseWrite(row); err != nil {
+				w.unexpected = append(w.unexpected, fmt.Sprintf("the row %q: %v", row, err))
 			}
 		}
 		return err
