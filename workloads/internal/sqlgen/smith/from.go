@@ -214,7 +214,7 @@ func (g *Generator) tableScope(t *Table, alias string, start *scope) *scope {
 	if !slices.Contains(g.stmt.reads, t) {
 		g.stmt.reads = append(g.stmt.reads, t)
 	}
-	sc := &scope{outer: start.outer, loops: start.loops, rows: max(t.Rows, 1), tables: []tableUse{{t, alias}}}
+	sc := &scope{outer: start.outer, loops: start.loops, rows: t.estimatedRows(), tables: []tableUse{{t, alias}}}
 	for _, c := range g.readable(t) {
 		sc.refs = append(sc.refs, ref{term: columnExpr(c).in(alias), column: c})
 		g.stmt.varies = g.stmt.varies || c.Unpredictable

@@ -114,3 +114,20 @@ func TestKeysetConditionTiesWithALoadedRow(t *testing.T) {
 		t.Errorf("got the bounds %q, want %q", got, want)
 	}
 }
+
+// A join of a few views whose tables have grown would otherwise take minutes.
+func TestViewsGrowWithTheirTables(t *testing.T) {
+	for seed := range uint64(10) {
+		g := New(testCatalog(), Options{Seed: seed, Postgres: true, Deterministic: true})
+		g.CreateSchema()
+		view := g.NewView()
+		before := g.tableScope(view, "x", emptyScope()).rows
+		for _, table := range g.Schema.BaseTables() {
+			table.Rows = 5 * max(table.Rows, 1)
+		}
+		readsTable := slices.ContainsFunc(view.Reads, func(r *Table) bool { return r.View == "" })
+		if after := g.tableScope(view, "x", emptyScope()).rows; readsTable && after < 5*before {
+			t.Errorf("seed %d: the estimate has gone from %d to %d rows, for tables of five times the size: %s", seed, before, after, view.View)
+		}
+	}
+}

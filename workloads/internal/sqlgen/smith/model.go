@@ -35,6 +35,23 @@ type Table struct {
 
 	// dense is the number of rows loaded, if it is certain that none of them was skipped.
 	dense int
+	// readRows has the estimated rows of each of Reads at the time when Rows of a view was estimated.
+	readRows []int
+}
+
+// maxEstimatedRows keeps products of estimates from overflowing.
+const maxEstimatedRows = 1 << 15
+
+// estimatedRows returns Rows, or at least 1. For a view, it multiplies that by the growth of each
+// relation that the view reads.
+func (t *Table) estimatedRows() int {
+	rows := max(t.Rows, 1)
+	for i, before := range t.readRows {
+		if now := t.Reads[i].estimatedRows(); now > before {
+			rows = min(rows*now/before, maxEstimatedRows)
+		}
+	}
+	return rows
 }
 
 // Column is a column of a table or view.

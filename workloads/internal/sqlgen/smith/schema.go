@@ -95,6 +95,7 @@ func (g *Generator) NewView() *Table {
 	g.stmt.inView = true
 	r := g.tighten(g.query(nil, emptyScope(), g.between(0, 1)))
 	v := &Table{Name: g.Name("v"), View: r.sql, Reads: g.stmt.reads, Rows: r.rows}
+	v.readRows = each(v.Reads, (*Table).estimatedRows)
 	for i, o := range r.columns {
 		v.Columns = append(v.Columns, &Column{Name: g.columnName(i + 1), Type: o.typ})
 	}
