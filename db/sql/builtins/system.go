@@ -68,7 +68,7 @@ func addSystem(b *tables) {
 				return types.Int(0), err
 			}
 			again := sqlstate.New(sqlstate.SerializationFailure, "restart transaction: crdb_internal.force_retry(): TransactionRetryWithProtoRefreshError: forced by crdb_internal.force_retry()")
-			again.Cause = sqlstate.ErrRetry
+			again.Cause = sqlstate.ErrForcedRetry
 			return nil, again
 		}},
 		{"pg_sleep(float) void", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {

@@ -60,10 +60,13 @@ func New(code Code, format string, args ...any) *Error {
 // Error implements error.
 func (e *Error) Error() string { return e.Message }
 
-// Unwrap returns the cause.
 // ErrRetry is the cause of errors that ask for the transaction to be run again, and do not come from the layers below.
 var ErrRetry = errors.New("the transaction must be run again")
 
+// ErrForcedRetry is the ErrRetry of crdb_internal.force_retry, which measures the time since the first attempt.
+var ErrForcedRetry = fmt.Errorf("%w, on request", ErrRetry)
+
+// Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Cause }
 
 // WithReason appends the text of a lower layer's error to the message. It can contain keys, which
