@@ -27,10 +27,20 @@ type shortage struct {
 	usable int64 // the free bytes beyond the reserve, which were not enough
 }
 
-// recordShortage keeps fits from accepting a job as large as this one until more space is free.
+// recordShortage keeps fits from accepting a job as large as this one until more space is free. It at
+// most doubles the estimate: if the space has returned since the job stopped, no more may ever come.
 func (e *Engine) recordShortage(job mergeJob) {
 	_, available, _ := e.Disk()
-	e.shortage = shortage{inputs: job.inputSize(), usable: available - e.reservedSpace()}
+	e.shortage = shortage{inputs: job.inputSize(), usable: min(available-e.reservedSpace(), 2*e.estimateOutput(job))}
+}
+
+// estimateOutput returns the free bytes beyond the reserve that a job should have.
+func (e *Engine) estimateOutput(job mergeJob) int64 {
+	size := job.inputSize()
+	if size >= e.shortage.inputs {
+		return max(size, e.shortage.usable+1)
+	}
+	return size
 }
 
 func (j *mergeJob) inputSize() (size int64) {
@@ -46,11 +56,7 @@ func (e *Engine) fits(job mergeJob) bool {
 	if job.move {
 		return true
 	}
-	need := job.inputSize()
-	if need >= e.shortage.inputs {
-		need = max(need, e.shortage.usable+1)
-	}
-	need += e.reservedSpace()
+	need := e.estimateOutput(job) + e.reservedSpace()
 	if e.hasSpace(need) {
 		return true
 	}

@@ -118,3 +118,16 @@ func TestCloseDuringCompactionWithoutSpace(t *testing.T) {
 		}
 	})
 }
+
+// A job removes its output before it records the shortage, and the disk may get its space back meanwhile.
+func TestShortageThatHasPassedBlocksNoCompaction(t *testing.T) {
+	w := newWorld(t, 1, small)
+	w.run(func(task env.Task) {
+		e := w.open(task)
+		job := mergeJob{inputs: []placedInput{{table: &table{tableMeta: tableMeta{size: 64 << 10}}}}}
+		e.recordShortage(job)
+		if !e.fits(job) {
+			t.Errorf("a job of 64 KiB waits for %d bytes", e.SpaceNeeded())
+		}
+	})
+}

@@ -6,6 +6,9 @@ import "github.com/cockroachdb/pebble/v2/vfs"
 // reserves for its log and manifest, so that a small store also gets enough in some rounds.
 const minSpareRange = 64 << 10
 
+// ampleSpace is far more than all keys and values of the test occupy.
+const ampleSpace = 256 << 20
+
 // GetDiskUsage reports a disk of fs.capacity bytes, if that is set. Writes beyond it still succeed,
 // because a failed write of the log would end the process.
 func (fs *failingFS) GetDiskUsage(path string) (vfs.DiskUsage, error) {
@@ -29,13 +32,13 @@ func (x *Engine) shrinkDisk() {
 	x.fs.capacity = usage.UsedBytes + uint64(free)
 }
 
-// restoreDisk undoes shrinkDisk, and checks that no compaction waits for space that is free.
+// restoreDisk undoes shrinkDisk, and checks that no compaction waits any longer, unless a fault has filled the disk.
 func (x *Engine) restoreDisk() {
 	x.log("restore the free space")
 	x.fs.capacity = 0
 	x.compact()
 	_, available, err := x.engine.Disk()
-	if needed := x.engine.SpaceNeeded(); x.succeeded(err) && needed > 0 && needed <= available {
+	if needed := x.engine.SpaceNeeded(); x.succeeded(err) && needed > 0 && available > ampleSpace {
 		x.fail("a compaction still waits for %d bytes, although %d are free", needed, available)
 	}
 }
