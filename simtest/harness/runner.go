@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -171,6 +172,9 @@ func applyFlags(s *spec.Scenario, system System, q run.Request) (notes []string,
 	if q.Duration == 0 && q.Plan == "" {
 		return nil, nil
 	}
+	if err := checkChoicesKeepFlags(s, q); err != nil {
+		return nil, err
+	}
 	original, expected := s.Clone(), s.Faults.Expect
 	if q.Plan != "" {
 		s.Faults.Plan = nil // it is about to be replaced, so it must not affect the window
@@ -202,6 +206,22 @@ func applyFlags(s *spec.Scenario, system System, q run.Request) (notes []string,
 		return nil, fmt.Errorf("%s with -duration or -plan: %w", q.Scenario, err)
 	}
 	return notes, nil
+}
+
+// checkChoicesKeepFlags returns an error if an option of [vary.choices] would undo -duration or -plan.
+// A seed draws its options after the flags are applied.
+func checkChoicesKeepFlags(s *spec.Scenario, q run.Request) error {
+	refuse := func(flag, choice string) error {
+		return &run.UsageError{What: fmt.Sprintf("the choice %s of [vary.choices] would replace %s in some seeds", choice, flag),
+			Remedy: "add -as-written, or use the scenario.toml in the folder of a run, which has that run's options"}
+	}
+	if choice := s.ChoiceOf("duration"); choice != "" && q.Duration > 0 {
+		return refuse("-duration", choice)
+	}
+	if choice := cmp.Or(s.ChoiceOf("faults", "plan"), s.ChoiceOf("faults", "families")); choice != "" && q.Plan != "" {
+		return refuse("-plan", choice)
+	}
+	return nil
 }
 
 // countMissing returns the number of written faults of the original plan that its replacement lacks.

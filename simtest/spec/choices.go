@@ -50,6 +50,20 @@ func (s *Scenario) validateChoices() (toml.Key, error) {
 	return nil, nil
 }
 
+// ChoiceOf returns the name of the first choice that has an option which sets a key, or "".
+func (s *Scenario) ChoiceOf(key ...string) string {
+	if s.Vary.Choices == nil {
+		return ""
+	}
+	choices := *s.Vary.Choices
+	for _, name := range slices.Sorted(maps.Keys(choices)) {
+		if slices.ContainsFunc(choices[name], func(option string) bool { return outlineOf(option).has(key...) }) {
+			return name
+		}
+	}
+	return ""
+}
+
 // choose returns the scenario with one option of each choice, in the order of their names.
 func (s *Scenario) choose(choices Choices, rng *rand.Rand) *Scenario {
 	for range choiceDraws {
