@@ -142,11 +142,19 @@ const (
 	newVersion = 2
 )
 
-// finalizedUpgrade draws an operator's steps, spreads them over the window, and aims some faults at
-// the node that finalizes and at the members that it needs.
+// finalizedUpgrade draws an operator's steps, spreads them over the window or its first quarter, and
+// aims some faults at the node that finalizes and at the members that it needs.
 func (g *swarm) finalizedUpgrade() {
-	steps := g.operatorSteps()
-	slot := (g.To - g.From) / time.Duration(len(steps)+1)
+	steps, window := g.operatorSteps(), g.To-g.From
+	// A finalization takes seconds, so only an early one reaches its last points before the faults end.
+	early := g.one(3)
+	if early {
+		window /= 4
+		if last := steps[len(steps)-1]; last.Version == oldVersion { // it would prevent the finalization
+			steps = steps[:len(steps)-1]
+		}
+	}
+	slot := window / time.Duration(len(steps)+1)
 	for i, f := range steps {
 		f.At.T = (g.From + time.Duration(i)*slot + g.below(slot/4)).Truncate(time.Millisecond)
 		if f.Kind == Upgrade {
@@ -176,7 +184,7 @@ func (g *swarm) finalizedUpgrade() {
 		f.At = Trigger{Probe: g.VersionReceived, Node: Any, Nth: 1 + g.Int64N(4)}
 		g.accept(f)
 	}
-	if g.one(2) {
+	if early || g.one(2) {
 		g.absentMember()
 	}
 }

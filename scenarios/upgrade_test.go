@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"simulacrum/checker"
 	"simulacrum/cluster"
@@ -95,6 +96,9 @@ func TestUpgradeDrawsEveryStep(t *testing.T) {
 			case f.At.Probe != "":
 			case f.Kind == nemesis.Finalize:
 				finalized = len(upgraded) == len(r.Topology.Nodes)
+				if finalized && f.At.T < time.Duration(s.Faults.From+(s.Faults.To-s.Faults.From)/4) {
+					seen["early finalization"] = true
+				}
 				seen[map[bool]string{true: "finalization", false: "premature finalization"}[finalized]] = true
 			case f.Kind == nemesis.Upgrade && f.Version == int64(cluster.BuildNew):
 				upgraded[f.Who[0][0]] = true
@@ -104,7 +108,7 @@ func TestUpgradeDrawsEveryStep(t *testing.T) {
 			}
 		}
 	}
-	if len(seen) != 6 {
+	if len(seen) != 7 {
 		t.Errorf("only these were drawn: %v", seen)
 	}
 }
