@@ -54,8 +54,8 @@ func (c *client) writeEvent() error {
 
 // readEvents counts the rows of the transactions that have ended according to the statement's snapshot.
 func (c *client) readEvents() error {
-	row, err := c.query(`SELECT concat_ws(' ', x, (SELECT count(*) FROM outbox WHERE tx < x))
-		FROM (SELECT pg_snapshot_xmin(pg_current_snapshot()) AS x) AS s`)
+	row, err := c.query(`WITH s (x) AS MATERIALIZED (SELECT pg_snapshot_xmin(pg_current_snapshot()))
+		SELECT concat_ws(' ', x, (SELECT count(*) FROM outbox WHERE tx < x)) FROM s`)
 	if err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ func (t *Table) estimatedRows() int {
 	rows := max(t.Rows, 1)
 	for i, before := range t.readRows {
 		if now := t.Reads[i].estimatedRows(); now > before {
-			rows = min(rows*now/before, maxEstimatedRows)
+			rows = max(rows, min(rows*now/before, maxEstimatedRows))
 		}
 	}
 	return rows
