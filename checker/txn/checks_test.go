@@ -74,6 +74,8 @@ func TestChecks(t *testing.T) {
 		{"twice", txn.Monotonic, hist(at(3, put("x", 2)), at(5, put("y", 2))), checker.Violation, "written twice"},
 		{"sequential", seq, hist(from("n1", at(1, put("f/0", 1))), from("n1", at(3, put("f/1", 1))), at(5, got("f/1", 1), got("f/0", 1)), at(6, none("f/1"), got("f/0", 1))), checker.OK, ""},
 		{"not sequential", seq, hist(from("n1", at(1, put("f/0", 1))), from("n1", at(3, put("f/1", 1))), at(5, got("f/1", 1), none("f/0"))), checker.Violation, "same gateway"},
+		{"sequential, last key through another gateway", seq, hist(from("n1", at(1, put("f/0", 1))), from("n1", at(3, put("f/1", 1))), from("n2", at(5, put("f/2", 1))),
+			at(7, got("f/2", 1), got("f/1", 1), none("f/0"))), checker.Violation, "f/1 was seen and f/0 was not"},
 		{"sequential across", seq, hist(from("n1", at(1, put("f/0", 1))), from("n2", at(3, put("f/1", 1))), at(5, got("f/1", 1), none("f/0"))), checker.OK, ""},
 		{"causal reverse", causal, hist(at(1, put("x", 1)), at(3, put("y", 1)), at(5, none("x"), got("y", 1))), checker.OK, "1 of 1 read"},
 		{"causal order", causal, hist(at(1, put("x", 1)), at(3, put("y", 1)), at(5, got("x", 1), none("y"))), checker.OK, "0 of 1 read"},

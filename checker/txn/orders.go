@@ -1,7 +1,9 @@
 package txn
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -75,11 +77,10 @@ func Monotonic(h *history.History) checker.Verdict {
 		"fewer than two values were written", len(all) > 1)
 }
 
-// Sequential judges families of keys that one client writes in order, each key in
-// a transaction of its own: who sees a later key sees the earlier ones. Where one
-// gateway served both writes that must hold; across gateways it is counted. A key
-// names its family and place as "family/3", unless parse says otherwise. An
-// operation that reads several keys must read later ones first.
+// Sequential checks families of keys that a client writes in order, each in its own transaction: a
+// read that finds a key must find every earlier one. That is required if one gateway served both
+// writes, and only counted otherwise. A key names its family and place as "family/3", unless parse
+// says otherwise. An operation that reads several keys must read the later ones first.
 func Sequential(h *history.History, universe []string, parse func(key string) (family string, place int, ok bool)) checker.Verdict {
 	if parse == nil {
 		parse = familyAndPlace
@@ -100,41 +101,68 @@ func Sequential(h *history.History, universe []string, parse func(key string) (f
 	reads, across := 0, 0
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		type member struct {
-			key   string
-			place int
-		}
-		latest := map[string]member{}
 		seen := sights(op, universe)
-		for _, s := range seen {
-			if f, place, ok := parse(s.key); ok && !s.value.IsAbsent() && place >= latest[f].place {
-				latest[f] = member{s.key, place}
-			}
-		}
 		if len(seen) > 0 {
 			reads++
 		}
+		present := presentMembers(seen, parse)
 		for _, s := range seen {
 			f, place, ok := parse(s.key)
-			late, any := latest[f]
-			if !ok || !any || !s.value.IsAbsent() || place >= late.place {
+			first := writer[s.key]
+			if !ok || !s.value.IsAbsent() || first == nil {
 				continue
 			}
-			first, second := writer[s.key], writer[late.key]
-			switch {
-			case first == nil || second == nil || first.Return >= second.Call:
-				// Not certainly written in that order.
-			case first.Gateway != second.Gateway:
+			if late, second := writtenAfter(first, place, present[f], writer); second != nil && second.Gateway != first.Gateway {
 				across++
-			default:
+			} else if second != nil {
 				fs = append(fs, checker.Finding{When: op.Return, Key: s.key, Ops: []int{op.ID, first.ID, second.ID},
-					Text: fmt.Sprintf("%s was seen and %s was not, although the same gateway had written it before.\n  %s\n  %s\n  %s", late.key, s.key, title(op), title(first), title(second))})
+					Text: fmt.Sprintf("%s was seen and %s was not, although the same gateway had written it before.\n  %s\n  %s\n  %s", late, s.key, title(op), title(first), title(second))})
 			}
 		}
 	}
 	v.Counts = []checker.Count{{Name: "keys written", N: int64(len(writer))}, {Name: "reads", N: int64(reads)}, {Name: "out of order across gateways", N: int64(across)}}
 	return settle(v, fs, fmt.Sprintf("%s out of order", checker.Plural(len(fs), "sight")), fmt.Sprintf("%s saw each gateway's writes in order", checker.Plural(reads, "read")),
 		"nothing was written or read", reads > 0 && len(writer) > 1)
+}
+
+// familyMember is a key with its place in its family.
+type familyMember struct {
+	key   string
+	place int
+}
+
+// presentMembers returns the keys that an operation has found, by family and with the last place first.
+func presentMembers(seen []sight, parse func(key string) (string, int, bool)) map[string][]familyMember {
+	present := map[string][]familyMember{}
+	var families []string
+	for _, s := range seen {
+		if f, place, ok := parse(s.key); ok && !s.value.IsAbsent() {
+			if present[f] == nil {
+				families = append(families, f)
+			}
+			present[f] = append(present[f], familyMember{s.key, place})
+		}
+	}
+	for _, f := range families {
+		slices.SortStableFunc(present[f], func(a, b familyMember) int { return cmp.Compare(b.place, a.place) })
+	}
+	return present
+}
+
+// writtenAfter returns a member beyond place that was certainly written after first, with its write,
+// or a nil write. It prefers one that the gateway of first has served, which need not be the last.
+func writtenAfter(first *history.Op, place int, members []familyMember, writer map[string]*history.Op) (key string, write *history.Op) {
+	for _, m := range members {
+		if m.place <= place {
+			break
+		}
+		if w := writer[m.key]; w != nil && first.Return < w.Call {
+			if key, write = m.key, w; w.Gateway == first.Gateway {
+				break
+			}
+		}
+	}
+	return key, write
 }
 
 func familyAndPlace(key string) (string, int, bool) {
