@@ -2,7 +2,6 @@ package sql
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -190,18 +189,11 @@ func withoutEffect(code string) bool {
 }
 
 // Final implements Workload. It waits until all jobs have finished, and then compares the tables with
-// their models. Jobs take turns, so the time limit applies to each of them and not to their sum.
+// their models.
 func (w *changes) Final(t env.Task, c *driver.Client) driver.Final {
-	fewest := 0
+	jobs := &sqlclient.JobWatch{Progress: c.Progress}
 	return driver.RetryFinal(t, "the schema", func() error {
-		err := w.compare(t, c.KV.(driver.SQL))
-		var waiting unfinishedJobs
-		if errors.As(err, &waiting) && (fewest == 0 || len(waiting) < fewest) {
-			if fewest > 0 && c.Progress != nil {
-				c.Progress()
-			}
-			fewest = len(waiting)
-		}
+		err := w.compare(t, c.KV.(driver.SQL), jobs)
 		if len(w.broken) > 0 {
 			c.NoteEvent(&w.brokenAt)
 		}
@@ -209,20 +201,12 @@ func (w *changes) Final(t env.Task, c *driver.Client) driver.Final {
 	})
 }
 
-// unfinishedJobs is the error that lists the jobs which are still running.
-type unfinishedJobs [][]string
-
-func (jobs unfinishedJobs) Error() string {
-	return fmt.Sprintf("%d schema changes have not finished, such as %v", len(jobs), jobs[0])
-}
-
-// compare compares all tables with their models. After an error it can be called again.
-func (w *changes) compare(t env.Task, db driver.SQL) error {
+// compare compares all tables with their models, if no job is unfinished. After an error it can be called again.
+func (w *changes) compare(t env.Task, db driver.SQL, jobs *sqlclient.JobWatch) error {
 	r := &sqlclient.Runner{Send: func(sql string, args ...any) (driver.SQLResult, error) { return db.Exec(t, sql, args...) }}
 	r.Exec(ddl.Resume)
-	jobs := r.Exec("SELECT job_id, status, description FROM [SHOW JOBS] WHERE finished IS NULL AND job_type = 'SCHEMA CHANGE'").Rows
-	if len(jobs) > 0 {
-		return unfinishedJobs(jobs)
+	if err := jobs.Observe(r.Exec(sqlclient.UnfinishedJobs).Rows); err != nil {
+		return err
 	}
 	// One transaction reads all tables at the same timestamp, and waits only once for the clocks
 	// of other nodes.

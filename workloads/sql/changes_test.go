@@ -18,7 +18,7 @@ type jobBacklog struct {
 
 func (b *jobBacklog) Exec(_ env.Task, sql string, _ ...any) (r driver.SQLResult, _ error) {
 	if strings.Contains(sql, "finished IS NULL") {
-		r.Rows, b.counts = slices.Repeat([][]string{{"job"}}, b.counts[0]), b.counts[1:]
+		r.Rows, b.counts = slices.Repeat([][]string{{"1", "running", "CREATE INDEX", ""}}, b.counts[0]), b.counts[1:]
 	}
 	return r, nil
 }
@@ -27,7 +27,7 @@ type instantTask struct{ env.Task }
 
 func (instantTask) Sleep(time.Duration) error { return nil }
 
-// Only a new minimum of unfinished jobs is progress, so a stuck job still runs into the limit.
+// Without steps, only a new minimum of unfinished jobs is progress, so a stuck job still runs into the limit.
 func TestFinalReportsFinishedJobsAsProgress(t *testing.T) {
 	progress := 0
 	c := &driver.Client{KV: &jobBacklog{counts: []int{3, 3, 2, 3, 2, 1, 1, 0}}, Progress: func() { progress++ }}

@@ -10,6 +10,7 @@ import (
 	"simulacrum/internal/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/internal/sqlclient"
 )
 
 // relocating is the workload "localities": regional, while one client at a time gives a table another locality. The addresses must keep
@@ -69,17 +70,20 @@ func (w *relocating) ReadBack(t env.Task, c *driver.Client, slot int) error {
 	if err := w.regional.ReadBack(t, c, slot); err != nil || slot < w.Slots-1 {
 		return err
 	}
+	jobs := sqlclient.JobWatch{Progress: c.Progress}
 	for {
-		rows, _, err := askSQL(t, c.KV.(driver.SQL), "SELECT status, description FROM [SHOW JOBS] WHERE job_type = 'SCHEMA CHANGE' AND description LIKE '%SET LOCALITY%'")
+		rows, _, err := askSQL(t, c.KV.(driver.SQL), "SELECT job_id, status, description, running_status FROM [SHOW JOBS] WHERE job_type = 'SCHEMA CHANGE' AND description LIKE '%SET LOCALITY%'")
 		if err != nil {
 			return err
 		}
-		if !slices.ContainsFunc(rows, func(job []string) bool { return job[0] != "succeeded" }) {
-			w.changed = len(rows)
+		all := len(rows)
+		rows = slices.DeleteFunc(rows, func(job []string) bool { return job[1] == "succeeded" })
+		if jobs.Observe(rows) == nil {
+			w.changed = all
 			return nil
 		}
-		if at := slices.IndexFunc(rows, func(job []string) bool { return job[0] == "failed" }); at >= 0 {
-			w.wrong = append(w.wrong, "the job of "+rows[at][1]+" has failed")
+		if at := slices.IndexFunc(rows, func(job []string) bool { return job[1] == "failed" }); at >= 0 {
+			w.wrong = append(w.wrong, "the job of "+rows[at][2]+" has failed")
 			c.NoteEvent(&w.wrongAt)
 			return nil
 		}

@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/internal/sqlclient"
 	"simulacrum/workloads/internal/sqlgen/alter"
 	"simulacrum/workloads/internal/sqlgen/serial"
 )
@@ -30,7 +31,8 @@ func (w *Workload) Final(t env.Task, dc *driver.Client) driver.Final {
 	steps := []func() error{c.ping}
 	if w.auditor == "" && w.ready {
 		w.auditor = dc.Name()
-		steps = []func() error{c.awaitJobs}
+		jobs := &sqlclient.JobWatch{Progress: dc.Progress}
+		steps = []func() error{func() error { return c.checkJobsEnded(jobs) }}
 		for _, h := range w.timedOut[max(0, len(w.timedOut)-maxHangs):] {
 			steps = append(steps, func() error { return c.repeat(h) })
 		}
@@ -80,15 +82,16 @@ func (c *client) ping() error {
 	return err
 }
 
-func (c *client) awaitJobs() error {
+// checkJobsEnded resumes paused jobs, and returns an error while a schema change is unfinished.
+func (c *client) checkJobsEnded(jobs *sqlclient.JobWatch) error {
 	if _, err := c.inspect(alter.ResumeJobs().SQL); err != nil {
 		return err
 	}
-	jobs, err := c.inspect("SELECT status, description FROM [SHOW JOBS] WHERE finished IS NULL AND job_type = 'SCHEMA CHANGE'")
-	if len(jobs) > 0 {
-		return fmt.Errorf("%d schema changes have not ended, such as %v", len(jobs), jobs[0])
+	rows, err := c.inspect(sqlclient.UnfinishedJobs)
+	if err != nil {
+		return err
 	}
-	return err
+	return jobs.Observe(rows)
 }
 
 // repeat runs a statement again and rolls it back. Only the lack of an answer matters.
