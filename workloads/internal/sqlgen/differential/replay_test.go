@@ -35,6 +35,7 @@ func TestWrongResponses(t *testing.T) { testWrongResponses(t, builtIn()) }
 func TestWrongResponsesOnPostgres(t *testing.T) {
 	ref := startPostgres(t)
 	testWrongResponses(t, ref)
+	wantMismatches(t, ref, recordScript(t, "DROP FUNCTION IF EXISTS f(absent.k%TYPE)", "DROP FUNCTION IF EXISTS f(t.absent%TYPE)"), 0)
 	// Only PostgreSQL accepts the second statement, and no rollback takes its effect back.
 	wantMismatches(t, ref, recordScript(t, "SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(VARIADIC 1)", "SELECT pg_advisory_unlock(1)"), 0)
 	// PostgreSQL runs the view's subquery for a condition, although the table is empty.
@@ -53,6 +54,13 @@ func TestUnspecifiedResultsAreListed(t *testing.T) {
 	e = recordScript(t, "SELECT k FROM t WHERE k::oid < 't'::regclass")
 	e.Steps[len(e.Steps)-1].Got.Rows = nil
 	wantMismatches(t, builtIn(), e, 0)
+
+	e = recordScript(t, "CREATE TABLE u AS SELECT 1 AS a, 917273328291086337 AS id", "SELECT @1, @2 FROM u")
+	row := e.Steps[len(e.Steps)-1].Got.Rows[0]
+	row[1] = []byte("1137558211579904002")
+	wantMismatches(t, builtIn(), e, 0)
+	row[0] = []byte("2")
+	wantMismatches(t, builtIn(), e, 1)
 }
 
 // The rows of binary COPY can have any order, but their values count.

@@ -103,12 +103,16 @@ func Comment(e *ddl.Statement, s *tree.CommentOn, text string) error {
 	return e.Writer.Save(&records.Object{Routine: r})
 }
 
-// Drop runs DROP for routines of any kind.
+// missingCodes are the errors for a routine that does not exist, or for a type in its signature, or
+// for the column of a %TYPE there.
+var missingCodes = []sqlstate.Code{sqlstate.UndefinedFunction, sqlstate.UndefinedObject, sqlstate.UndefinedTable, sqlstate.UndefinedColumn}
+
+// Drop runs DROP for routines of any kind. IF EXISTS skips those that fail with one of missingCodes.
 func Drop(e *ddl.Statement, s *tree.DropRoutine) error {
 	var all []*catalog.Routine
 	for _, ref := range s.Routines {
 		r, err := e.Catalog.FindRoutine(s.Kind, ref)
-		if code := sqlstate.As(err); err != nil && s.IfExists && (code.Code == sqlstate.UndefinedFunction || code.Code == sqlstate.UndefinedObject) {
+		if code := sqlstate.As(err); err != nil && s.IfExists && slices.Contains(missingCodes, code.Code) {
 			e.Runner.Notice("%s, skipping", strings.Replace(code.Message, "could not find a", "found no", 1))
 			continue
 		}
