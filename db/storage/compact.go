@@ -139,10 +139,7 @@ func (e *Engine) runCompaction(t env.Task) {
 			continue
 		}
 		e.compacting = true
-		err := e.compact(t, job)
-		if errors.Is(err, errNoSpace) {
-			e.recordShortage(job)
-		} else if err != nil && !IsDamage(err) {
+		if err := e.compact(t, job); err != nil && !errors.Is(err, errNoSpace) && !IsDamage(err) {
 			e.env.Fatal(err)
 		}
 		e.endStall()

@@ -27,20 +27,27 @@ type shortage struct {
 	usable int64 // the free bytes beyond the reserve, which were not enough
 }
 
-// recordShortage keeps fits from accepting a job as large as this one until more space is free. It at
-// most doubles the estimate: if the space has returned since the job stopped, no more may ever come.
-func (e *Engine) recordShortage(job mergeJob) {
-	_, available, _ := e.Disk()
-	e.shortage = shortage{inputs: job.inputSize(), usable: min(available-e.reservedSpace(), 2*e.estimateOutput(job))}
+// maxFileOverhead bounds the space that a file occupies beyond its size, on any file system.
+const maxFileOverhead = 1 << 20
+
+// freeWithoutOutput returns an upper bound of the bytes that would be free without a merge's output.
+func (m *merger) freeWithoutOutput() int64 {
+	_, free, _ := m.e.Disk()
+	for _, meta := range m.metas {
+		free += meta.size + maxFileOverhead
+	}
+	if m.w != nil {
+		free += m.w.off + maxFileOverhead
+	}
+	return free
 }
 
-// estimateOutput returns the free bytes beyond the reserve that a job should have.
-func (e *Engine) estimateOutput(job mergeJob) int64 {
-	size := job.inputSize()
-	if size >= e.shortage.inputs {
-		return max(size, e.shortage.usable+1)
-	}
-	return size
+// recordShortage keeps fits from accepting a job as large as this one until more space is free.
+// atMost bounds the free bytes that the job had. Others may have freed more since it stopped, and
+// waiting for even more than that could block compactions for ever.
+func (e *Engine) recordShortage(job mergeJob, atMost int64) {
+	_, available, _ := e.Disk()
+	e.shortage = shortage{inputs: job.inputSize(), usable: min(available, atMost) - e.reservedSpace()}
 }
 
 func (j *mergeJob) inputSize() (size int64) {
@@ -56,7 +63,11 @@ func (e *Engine) fits(job mergeJob) bool {
 	if job.move {
 		return true
 	}
-	need := e.estimateOutput(job) + e.reservedSpace()
+	need := job.inputSize()
+	if need >= e.shortage.inputs {
+		need = max(need, e.shortage.usable+1)
+	}
+	need += e.reservedSpace()
 	if e.hasSpace(need) {
 		return true
 	}

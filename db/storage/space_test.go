@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
 )
@@ -119,15 +121,39 @@ func TestCloseDuringCompactionWithoutSpace(t *testing.T) {
 	})
 }
 
-// A job removes its output before it records the shortage, and the disk may get its space back meanwhile.
+// The disk gets its space back while a compaction that has stopped removes its output.
 func TestShortageThatHasPassedBlocksNoCompaction(t *testing.T) {
 	w := newWorld(t, 1, small)
 	w.run(func(task env.Task) {
 		e := w.open(task)
-		job := mergeJob{inputs: []placedInput{{table: &table{tableMeta: tableMeta{size: 64 << 10}}}}}
-		e.recordShortage(job)
-		if !e.fits(job) {
-			t.Errorf("a job of 64 KiB waits for %d bytes", e.SpaceNeeded())
+		putLargeValues(e, 200)
+		if err := e.Compact(task); err != nil {
+			t.Error(err)
+		}
+		putLargeValues(e, 1)
+		if err := e.Flush(task); err != nil {
+			t.Error(err)
+		}
+		full := leaveSpaceForEstimate(w, e)
+		e.fs = removalHook{e.fs, full.Heal}
+		for range 2 {
+			if err := e.Compact(task); err != nil {
+				t.Error(err)
+			}
+		}
+		if e.shortage.inputs == 0 || e.SpaceNeeded() != 0 {
+			t.Errorf("after the shortage %+v, a compaction waits for %d bytes", e.shortage, e.SpaceNeeded())
 		}
 	})
+}
+
+// removalHook calls a function before each removal of a file.
+type removalHook struct {
+	vfs.FS
+	before func()
+}
+
+func (fs removalHook) Remove(name string) error {
+	fs.before()
+	return fs.FS.Remove(name)
 }
