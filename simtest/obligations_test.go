@@ -39,6 +39,7 @@ func TestCommandsAccountForWhatWasWritten(t *testing.T) {
 		{`faults = { to = "3s", plan = ['at probe "boot" n1 #1 pause for 1ms times=5 every=2ms'] }`, "-seeds 1-2", run.ExitOK, "partly tested"},
 		{"faults.plan = ['" + unreachedFault + "']", "-plan " + tempFile(t, "plan.txt", "at T+3s pause n1 for 1s"), run.ExitOK, "leaves out 1 of its written faults"},
 		{`vary.choices.faults = ['', 'faults.plan = ["at T+2s pause n1 for 1s"]']`, "-plan " + tempFile(t, "other.txt", "at T+3s pause n1 for 1s"), run.ExitUsage, "choice faults of [vary.choices] would replace -plan"},
+		{`vary.choices.races = ['', 'faults = {races = 1}']`, "-plan " + tempFile(t, "third.txt", "at T+3s pause n1 for 1s"), run.ExitUsage, "since it sets faults.races"},
 		{`vary.choices.length = ['', 'duration = "20s"']`, "-duration 15s", run.ExitUsage, "would replace -duration"},
 		{`vary.choices.length = ['', 'duration = "20s"']`, "-duration 15s -as-written", run.ExitOK, ""},
 		{"", "-plan a.txt -plan b.txt", run.ExitUsage, "a run has one plan"},

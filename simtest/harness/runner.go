@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -211,15 +210,20 @@ func applyFlags(s *spec.Scenario, system System, q run.Request) (notes []string,
 // checkChoicesKeepFlags returns an error if an option of [vary.choices] would undo -duration or -plan.
 // A seed draws its options after the flags are applied.
 func checkChoicesKeepFlags(s *spec.Scenario, q run.Request) error {
-	refuse := func(flag, choice string) error {
-		return &run.UsageError{What: fmt.Sprintf("the choice %s of [vary.choices] would replace %s in some seeds", choice, flag),
-			Remedy: "add -as-written, or use the scenario.toml in the folder of a run, which has that run's options"}
-	}
-	if choice := s.ChoiceOf("duration"); choice != "" && q.Duration > 0 {
-		return refuse("-duration", choice)
-	}
-	if choice := cmp.Or(s.ChoiceOf("faults", "plan"), s.ChoiceOf("faults", "families")); choice != "" && q.Plan != "" {
-		return refuse("-plan", choice)
+	for _, flag := range []struct {
+		name  string
+		given bool
+		keys  string // that the flag sets
+	}{
+		{"-duration", q.Duration > 0, "duration faults.from faults.to faults.plan"},
+		{"-plan", q.Plan != "", "duration faults.to faults.plan faults.families faults.races faults.storm"},
+	} {
+		for key := range strings.FieldsSeq(flag.keys) {
+			if choice := s.ChoiceOf(strings.Split(key, ".")...); choice != "" && flag.given {
+				return &run.UsageError{What: fmt.Sprintf("the choice %s of [vary.choices] would replace %s in some seeds, since it sets %s", choice, flag.name, key),
+					Remedy: "add -as-written, or use the scenario.toml in the folder of a run, which has that run's options"}
+			}
+		}
 	}
 	return nil
 }
