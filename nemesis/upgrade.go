@@ -150,7 +150,7 @@ func (g *swarm) finalizedUpgrade() {
 	early := g.one(3)
 	if early {
 		window /= 4
-		if last := steps[len(steps)-1]; last.Version == oldVersion { // it would prevent the finalization
+		if last := steps[len(steps)-1]; last.Version == oldVersion { // a rollback so soon would prevent a finalization
 			steps = steps[:len(steps)-1]
 		}
 	}

@@ -157,7 +157,8 @@ func writtenAfter(first *history.Op, place int, members []familyMember, writer m
 			break
 		}
 		if w := writer[m.key]; w != nil && first.Return < w.Call {
-			if key, write = m.key, w; w.Gateway == first.Gateway {
+			key, write = m.key, w
+			if w.Gateway == first.Gateway {
 				break
 			}
 		}

@@ -23,6 +23,8 @@ type relocating struct {
 	started bool            // some SET LOCALITY has succeeded
 	wrong   []string
 	wrongAt uint64 // the event of the first
+	// watches outlive a ReadBack that fails, so that its repetition gives a job no new allowance of steps.
+	watches map[*driver.Client]*sqlclient.JobWatch
 }
 
 const localities = "localities"
@@ -31,7 +33,8 @@ const localities = "localities"
 const giveUpChange = 20 * time.Second
 
 func newLocalities(b *driver.Base) *relocating {
-	return &relocating{regional: newRegional(b), byRow: map[string]bool{"users": true, "members": true}}
+	return &relocating{regional: newRegional(b), byRow: map[string]bool{"users": true, "members": true},
+		watches: map[*driver.Client]*sqlclient.JobWatch{}}
 }
 
 func (w *relocating) Once(t env.Task, c *driver.Client) driver.Outcome {
@@ -70,7 +73,11 @@ func (w *relocating) ReadBack(t env.Task, c *driver.Client, slot int) error {
 	if err := w.regional.ReadBack(t, c, slot); err != nil || slot < w.Slots-1 {
 		return err
 	}
-	jobs := sqlclient.JobWatch{Progress: c.Progress}
+	jobs := w.watches[c]
+	if jobs == nil {
+		jobs = &sqlclient.JobWatch{Progress: c.Progress}
+		w.watches[c] = jobs
+	}
 	for {
 		rows, _, err := askSQL(t, c.KV.(driver.SQL), "SELECT job_id, status, description, running_status FROM [SHOW JOBS] WHERE job_type = 'SCHEMA CHANGE' AND description LIKE '%SET LOCALITY%'")
 		if err != nil {

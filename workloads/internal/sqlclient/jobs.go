@@ -5,17 +5,17 @@ import "fmt"
 // UnfinishedJobs is the query whose rows a JobWatch observes.
 const UnfinishedJobs = "SELECT job_id, status, description, running_status FROM [SHOW JOBS] WHERE finished IS NULL AND job_type = 'SCHEMA CHANGE'"
 
-// maxJobSteps is how often the running status of one job counts as progress. A backfill of the
-// workloads' tables takes far fewer steps, so a job that repeats its work still runs into the time limit.
+// maxJobSteps is the most changes of one job's running status that count as progress, so that a job
+// which repeats its work still runs into the time limit. A backfill doubles its steps, and needs far fewer.
 const maxJobSteps = 100
 
 // JobWatch tells slow schema changes from stuck ones. Jobs take turns, and with tiny batches and
 // distant regions one backfill takes minutes, so a time limit can only apply to the time without progress.
 type JobWatch struct {
-	// Progress is called if a job has ended or has completed a step. It may be nil.
+	// Progress is called if a job has completed a step, or fewer are unfinished than ever. It may be nil.
 	Progress func()
 
-	fewest int
+	fewest int                   // the least number of unfinished jobs so far
 	jobs   map[string]watchedJob // by ID
 }
 

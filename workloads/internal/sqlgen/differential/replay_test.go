@@ -55,7 +55,7 @@ func TestUnspecifiedResultsAreListed(t *testing.T) {
 	e.Steps[len(e.Steps)-1].Got.Rows = nil
 	wantMismatches(t, builtIn(), e, 0)
 
-	e = recordScript(t, "CREATE TABLE u AS SELECT 1 AS a, 917273328291086337 AS id", "SELECT @1, @2 FROM u")
+	e = recordScript(t, "SET dialect = cockroachdb", "CREATE TABLE u AS SELECT 1 AS a, 917273328291086337 AS id", "SELECT @1, @2 FROM u")
 	row := e.Steps[len(e.Steps)-1].Got.Rows[0]
 	row[1] = []byte("1137558211579904002")
 	wantMismatches(t, builtIn(), e, 0)
