@@ -9,7 +9,7 @@ const UnfinishedJobs = "SELECT job_id, status, description, running_status FROM 
 // which repeats its work still runs into the time limit. A backfill doubles its steps, and needs far fewer.
 const maxJobSteps = 100
 
-// JobWatch tells slow schema changes from stuck ones. Jobs take turns, and with tiny batches and
+// JobWatch reports the progress of unfinished schema changes. Jobs take turns, and with tiny batches and
 // distant regions one backfill takes minutes, so a time limit can only apply to the time without progress.
 type JobWatch struct {
 	// Progress is called if a job has completed a step, or fewer are unfinished than ever. It may be nil.
