@@ -1,6 +1,7 @@
 package build
 
 import (
+	"slices"
 	"strings"
 
 	"simulacrum/db/sql/memo"
@@ -22,10 +23,14 @@ func (b *Builder) cast(p *place, e *tree.Cast) scalar.Expr {
 	return x
 }
 
-// convert builds a cast to t, without the constraints of domains.
+// convert builds a cast to t, without the constraints of domains. Literals and some ARRAY constructors
+// are built with that type.
 func (b *Builder) convert(p *place, e *tree.Cast, t *types.Type) scalar.Expr {
 	if a, ok := e.X.(*tree.ArrayLit); ok && len(a.Items) == 0 {
 		return b.explicit(&scalar.Array{Typ: t}, t, e.Position())
+	}
+	if a, ok := e.X.(*tree.ArrayLit); ok && t.Family == types.ArrayFamily && !t.HasDomain() && !b.cockroach() && mixesLiterals(a) {
+		return b.convertItems(p, a, t)
 	}
 	if s, ok := e.X.(*tree.StrLit); ok && t.OID == types.OIDRegClass && !b.cockroach() && !p.stored {
 		b.checkRelationLiteral(s)
@@ -46,6 +51,25 @@ func (b *Builder) convert(p *place, e *tree.Cast, t *types.Type) scalar.Expr {
 		return b.explicit(x, t, e.Position())
 	}
 	return b.inheritCollation(b.explicit(x, t, e.Position()), x)
+}
+
+// mixesLiterals reports whether an ARRAY constructor has both a string and a number.
+func mixesLiterals(a *tree.ArrayLit) bool {
+	return slices.ContainsFunc(a.Items, isNode[*tree.StrLit]) && slices.ContainsFunc(a.Items, isNode[*tree.NumLit])
+}
+
+func isNode[T tree.Expr](x tree.Expr) bool {
+	_, ok := x.(T)
+	return ok
+}
+
+// convertItems builds ARRAY[...]::t as PostgreSQL does: it casts each item, so they need no common type.
+func (b *Builder) convertItems(p *place, a *tree.ArrayLit, t *types.Type) scalar.Expr {
+	out := &scalar.Array{Typ: t}
+	for _, item := range a.Items {
+		out.Items = append(out.Items, b.convert(p, &tree.Cast{X: item}, t.Elem))
+	}
+	return out
 }
 
 // nameArray builds a literal such as '{int,text}'::REGTYPE[], whose elements are looked up in the

@@ -254,8 +254,10 @@ func (b *Builder) starRow(s *scope, e *tree.Star) scalar.Expr {
 	return b.rowOf(cols)
 }
 
+// starColumns returns the columns that * or t.* stands for. A table may have none.
 func (b *Builder) starColumns(s *scope, e *tree.Star) []column {
 	var out []column
+	foundTable := false
 	for at := s; at != nil; at = at.parent {
 		for _, c := range at.cols {
 			if c.hidden || c.under && len(e.Parts) == 0 || !c.of(e.Parts) {
@@ -263,7 +265,8 @@ func (b *Builder) starColumns(s *scope, e *tree.Star) []column {
 			}
 			out = append(out, c)
 		}
-		if len(e.Parts) == 0 || len(out) > 0 || at.hasTable(e.Parts) {
+		foundTable = len(e.Parts) > 0 && at.hasTable(e.Parts)
+		if len(e.Parts) == 0 || len(out) > 0 || foundTable {
 			break
 		}
 	}
@@ -272,7 +275,7 @@ func (b *Builder) starColumns(s *scope, e *tree.Star) []column {
 			b.failf(e.Position(), sqlstate.AmbiguousAlias, "table reference %q is ambiguous", c.table)
 		}
 	}
-	if len(out) == 0 {
+	if len(out) == 0 && !foundTable {
 		if len(e.Parts) > 0 {
 			b.failf(e.Position(), sqlstate.UndefinedTable, "missing FROM-clause entry for table %q", e.Parts[len(e.Parts)-1])
 		} else if len(s.cols) == 0 {
