@@ -40,6 +40,7 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 		"ALTER TABLE c ADD FOREIGN KEY (k) REFERENCES t ON UPDATE SET NULL", "UPDATE t SET k = 3 WHERE k = 1"), 0)
 	wantMismatches(t, ref, recordScript(t, "CREATE TABLE c (v text GENERATED ALWAYS AS ('c') STORED) INHERITS (t)", "INSERT INTO c (k) VALUES (3)",
 		"UPDATE t SET v = 'b' RETURNING v"), 0)
+	wantMismatches(t, ref, recordScript(t, "CREATE SEQUENCE s START 5 RESTART 7", "SELECT * FROM s"), 0)
 	// Only PostgreSQL accepts the second statement, and no rollback takes its effect back.
 	wantMismatches(t, ref, recordScript(t, "SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(VARIADIC 1)", "SELECT pg_advisory_unlock(1)"), 0)
 	// PostgreSQL runs the view's subquery for a condition, although the table is empty.
