@@ -1,6 +1,7 @@
 package build
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -448,9 +449,9 @@ func hasNamedArgument(e *tree.Func) bool {
 	return slices.ContainsFunc(e.Args, func(x tree.Expr) bool { _, named := x.(*tree.NamedArg); return named })
 }
 
-// expandRows returns VALUES with each (x).* replaced by the fields of x, as in VALUES (NEW.*).
+// expandRows returns VALUES with each t.* and (x).* replaced by its fields, as in VALUES (NEW.*).
 func (b *Builder) expandRows(v *tree.Values, outer *scope) *tree.Values {
-	isStar := func(x tree.Expr) bool { s, ok := x.(*tree.Star); return ok && s.X != nil }
+	isStar := func(x tree.Expr) bool { s, ok := x.(*tree.Star); return ok && (s.X != nil || len(s.Parts) > 0) }
 	if !slices.ContainsFunc(v.Rows, func(row []tree.Expr) bool { return slices.ContainsFunc(row, isStar) }) {
 		return v
 	}
@@ -458,16 +459,21 @@ func (b *Builder) expandRows(v *tree.Values, outer *scope) *tree.Values {
 	for _, row := range v.Rows {
 		var items []tree.Expr
 		for _, x := range row {
-			var fields []*types.Type
-			if isStar(x) {
-				fields = b.expr(&place{s: &scope{parent: outer}, clause: "VALUES"}, x).Type().Fields
+			if !isStar(x) {
+				items = append(items, x)
+				continue
 			}
-			for i := range fields {
-				items = append(items, &tree.Field{Pos: tree.Pos(x.Position()), X: x.(*tree.Star).X, Index: i + 1})
-			}
-			if len(fields) == 0 {
+			t := b.expr(&place{s: &scope{parent: outer}, clause: "VALUES"}, x).Type()
+			if t.Family != types.TupleFamily { // the value of a scalar function, or an error
 				items = append(items, x)
 			}
+			for i := range t.Fields {
+				items = append(items, &tree.Field{Pos: tree.Pos(x.Position()), X: cmp.Or(x.(*tree.Star).X, x), Index: i + 1})
+			}
+		}
+		if len(items) == 0 {
+			b.failf(row[0].Position(), sqlstate.FeatureNotSupported, "a row of VALUES without columns is not supported")
+			return v
 		}
 		out.Rows = append(out.Rows, items)
 	}
