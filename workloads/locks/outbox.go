@@ -39,14 +39,18 @@ func (w *workload) parseNumbers(row string) (numbers []int64) {
 	return numbers
 }
 
-// writeEvent inserts a row, and keeps its transaction open while later ones commit.
+// writeEvent takes a transaction ID, pauses, and inserts its row. The pause must precede the insert:
+// a reader would wait for the row's intent, and so find it even with a wrong snapshot.
 func (c *client) writeEvent() error {
-	row, err := c.query("BEGIN; INSERT INTO outbox DEFAULT VALUES RETURNING tx")
+	row, err := c.query("BEGIN; SELECT pg_current_xact_id()")
 	if err != nil {
 		return err
 	}
 	c.w.outbox.assigned = append(c.w.outbox.assigned, c.w.parseNumbers(row)...)
 	if err := c.task.Sleep(driver.Exponential(c.Rand, c.w.Think)); err != nil {
+		return err
+	}
+	if _, err := c.query("INSERT INTO outbox DEFAULT VALUES"); err != nil {
 		return err
 	}
 	return c.release(nil, true)
