@@ -102,13 +102,14 @@ func (m *mutator) findArbiters(oc *tree.OnConflict) []arbiter {
 }
 
 // withoutCovered removes the arbiters whose conflicts another one also finds. All have the same columns.
+// A partial index does not displace an earlier one, because their order decides which row is updated.
 func withoutCovered(all []arbiter) (kept []arbiter) {
 	covers := func(a, b arbiter) bool {
 		return (a.pred == "" || a.pred == b.pred) && (a.nullsNotDistinct || !b.nullsNotDistinct) && a.deferrable == b.deferrable
 	}
 	for _, a := range all {
 		if !slices.ContainsFunc(kept, func(k arbiter) bool { return covers(k, a) }) {
-			kept = append(slices.DeleteFunc(kept, func(k arbiter) bool { return covers(a, k) }), a)
+			kept = append(slices.DeleteFunc(kept, func(k arbiter) bool { return a.pred == "" && covers(a, k) }), a)
 		}
 	}
 	return kept
@@ -134,31 +135,19 @@ func sameIDs(a, b []catalog.ColumnID) bool {
 	return in(a, b) && in(b, a)
 }
 
-// impliedArbiters returns the arbiters whose predicates follow from that of the statement, which may be
-// nil. DO UPDATE uses only the first, so those whose predicates the statement repeats come first.
+// impliedArbiters returns the arbiters whose predicates follow from that of the statement, which may be nil.
 func (m *mutator) impliedArbiters(all []arbiter, predicate tree.Expr) []arbiter {
 	// What can be proved depends on the form of the predicates, so the session's rules must not apply.
 	defer func(own *norm.Factory) { m.b.f = own }(m.b.f)
 	m.b.f = m.b.f.Canonical()
-	var repeated, implied []arbiter
-	for _, a := range all {
-		if a.pred == "" {
-			repeated = append(repeated, a)
-			continue
-		}
-		if predicate == nil {
-			continue
+	return slices.DeleteFunc(all, func(a arbiter) bool {
+		if a.pred == "" || predicate == nil {
+			return a.pred != ""
 		}
 		// Both are normalized equally often, because a second pass can simplify an expression further.
 		given, row := m.targetConditions(predicate)
-		needed := m.b.f.Conds(m.b.stored(inPredicate, a.pred, row, types.BoolType))
-		if given.Repeat(needed) {
-			repeated = append(repeated, a)
-		} else if given.Imply(needed) {
-			implied = append(implied, a)
-		}
-	}
-	return append(repeated, implied...)
+		return !given.Imply(m.b.f.Conds(m.b.stored(inPredicate, a.pred, row, types.BoolType)))
+	})
 }
 
 // targetConditions builds the WHERE clause of a conflict target, and returns the row that it reads.
@@ -244,11 +233,7 @@ func (m *mutator) ignoreConflicts(oc *tree.OnConflict) {
 			m.spec.ExclusionArbiters = append(m.spec.ExclusionArbiters, a.exclusion)
 		}
 		table := m.read(false)
-		on := m.matching(a)
-		if a.pred != "" {
-			on = append(on, b.stored(inPredicate, a.pred, m.oldByName(), types.BoolType), b.stored(inPredicate, a.pred, m.row(m.spec.Insert), types.BoolType))
-		}
-		m.dropConflicting(table, b.f.Conds(on...))
+		m.dropConflicting(table, m.matching(a))
 	}
 	m.old = nil
 	// A row loop passes its body one batch at a time, which most does not show.
@@ -265,7 +250,7 @@ func (m *mutator) ignoreConflicts(oc *tree.OnConflict) {
 	}
 }
 
-// updateConflicts builds ON CONFLICT DO UPDATE.
+// updateConflicts builds ON CONFLICT DO UPDATE with all arbiters that its target selects.
 func (m *mutator) updateConflicts(oc *tree.OnConflict) {
 	b := m.b
 	if len(oc.Columns) == 0 && oc.Constraint == "" {
@@ -276,17 +261,11 @@ func (m *mutator) updateConflicts(oc *tree.OnConflict) {
 	if b.err != nil || len(found) == 0 {
 		return
 	}
-	a := found[0]
-	if a.exclusion != nil {
+	if found[0].exclusion != nil { // only ON CONSTRAINT selects one
 		b.failf(oc.Position(), sqlstate.WrongObjectType, "ON CONFLICT DO UPDATE not supported with exclusion constraints")
 		return
 	}
-	m.once(a, "ON CONFLICT DO UPDATE")
-	var pred func([]column) scalar.Expr
-	if a.pred != "" {
-		pred = func(cols []column) scalar.Expr { return b.stored(inPredicate, a.pred, cols, types.BoolType) }
-	}
-	m.findRow(a, pred)
+	m.findRow(found, "ON CONFLICT DO UPDATE")
 	m.lockConflicting(oc.Update)
 	old, excluded := m.show(m.old, m.alias), m.show(m.withVirtual(m.row(m.spec.Insert)), "excluded")
 	s := &scope{cols: slices.Clone(old.cols)}

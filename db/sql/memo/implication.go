@@ -13,11 +13,6 @@ func (on Conds) Imply(pred Conds) bool {
 	return true
 }
 
-// Repeat reports whether each conjunct of pred is among the conditions.
-func (on Conds) Repeat(pred Conds) bool {
-	return !slices.ContainsFunc(pred, func(p Cond) bool { return !on.has(&p) })
-}
-
 func (on Conds) has(p *Cond) bool {
 	text := Text(p.X)
 	return slices.ContainsFunc(on, func(c Cond) bool { return Text(c.X) == text })

@@ -36,3 +36,18 @@ CREATE UNIQUE INDEX ON u (a)
 INSERT INTO u VALUES (1, 10) ON CONFLICT (a) WHERE b > 0 DO NOTHING
 INSERT INTO u VALUES (1, 10) ON CONFLICT (a) WHERE b > 0 DO UPDATE SET b = 5 RETURNING a, b
   => a|b: 1|5
+-- DO UPDATE changes the row that the first arbiter with a conflict finds.
+CREATE TABLE halves (k int4, j int4, a int4, b int4, PRIMARY KEY (k, j)); CREATE UNIQUE INDEX ON halves (a) WHERE b > 0; CREATE UNIQUE INDEX ON halves (a) WHERE b < 11
+INSERT INTO halves VALUES (1, 2, 1, -1), (2, 1, 1, 12), (3, 3, 2, -1), (4, 4, 3, 5)
+INSERT INTO halves VALUES (5, 5, 1, 5) ON CONFLICT (a) WHERE b > 1 AND b < 11 DO UPDATE SET b = halves.b + 1 RETURNING k, j, b
+  => k|j|b: 2|1|13
+INSERT INTO halves VALUES (5, 5, 2, 5), (6, 6, 4, 5), (7, 7, 5, 5) ON CONFLICT (a) WHERE b > 1 AND b < 11 DO UPDATE SET b = halves.b - 1
+SELECT * FROM halves ORDER BY k
+  => k|j|a|b: 1|2|1|-1; 2|1|1|13; 3|3|2|-2; 4|4|3|5; 6|6|4|5; 7|7|5|5
+INSERT INTO halves VALUES (8, 8, 3, -1), (9, 9, 3, 12) ON CONFLICT (a) WHERE b > 1 AND b < 11 DO UPDATE SET b = 6
+  => error 21000
+INSERT INTO halves VALUES (8, 8, 6, -1), (9, 9, 6, -2) ON CONFLICT (a) WHERE b > 1 AND b < 11 DO UPDATE SET b = 6
+  => error 21000
+BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO halves VALUES (8, 8, 2, -5) ON CONFLICT (a) WHERE b > 1 AND b < 11 DO UPDATE SET b = 0; COMMIT
+SELECT k, b FROM halves WHERE a = 2
+  => k|b: 3|0

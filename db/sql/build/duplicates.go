@@ -1,0 +1,131 @@
+package build
+
+import (
+	"simulacrum/db/sql/memo"
+	"simulacrum/db/sql/plan"
+	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/types"
+)
+
+// findRow joins each new row with the row that it conflicts with, if any. The statement, which is
+// named what in the error, fails if it would change a row twice.
+func (m *mutator) findRow(arbiters []arbiter, what string) {
+	b := m.b
+	several := m.rel.Props().Max > 1
+	for _, a := range arbiters {
+		if several {
+			m.refuseRepeated(m.conflictKeys(a), what)
+		}
+	}
+	if len(arbiters) == 1 {
+		table := m.read(true)
+		m.rel = b.joinDuplicates(plan.Left, m.rel, table, m.matching(arbiters[0]))
+	} else {
+		key := m.firstConflict(arbiters)
+		if several { // different arbiters may lead two new rows to one old row
+			m.refuseRepeated(m.keepApart(memo.SetOf(key...), &scalar.IsNull{X: b.m.Var(key[0])}), what)
+		}
+		table := m.read(true)
+		m.rel = b.joinDuplicates(plan.Left, m.rel, table, b.f.Conds(b.equal(key, m.oldKey())...))
+	}
+	m.spec.Canary = m.oldKey()[0]
+	for _, c := range m.cols {
+		m.spec.Old = append(m.spec.Old, m.oldCol(c.ID))
+	}
+}
+
+// firstConflict returns columns with the primary key of the row that a new row conflicts with, or
+// with NULLs. Each arbiter may have another such row, and as in PostgreSQL the first one counts.
+func (m *mutator) firstConflict(arbiters []arbiter) []scalar.Col {
+	b := m.b
+	candidates := make([][]scalar.Expr, len(m.t.Primary().Columns))
+	for _, a := range arbiters {
+		table := m.read(false)
+		m.rel = b.joinDuplicates(plan.Left, m.rel, table, m.matching(a))
+		for i, c := range m.oldKey() {
+			candidates[i] = append(candidates[i], b.m.Var(c))
+		}
+	}
+	var key []scalar.Col
+	var items []memo.Item
+	for i, args := range candidates {
+		typ := args[0].Type()
+		key = append(key, b.m.NewCol("conflict", typ))
+		items = append(items, memo.Item{Col: key[i], X: &scalar.Coalesce{Args: args, Typ: typ}})
+	}
+	m.project(items)
+	return key
+}
+
+// oldKey returns the columns of m.old that hold the primary key, in its order.
+func (m *mutator) oldKey() (key []scalar.Col) {
+	for _, c := range m.t.Primary().Columns {
+		key = append(key, m.oldCol(c.Column))
+	}
+	return key
+}
+
+// refuseRepeated makes the statement fail if two new rows have the same values in the columns keys.
+func (m *mutator) refuseRepeated(keys memo.ColSet, what string) {
+	m.rel = m.b.f.Add(&memo.DistinctOn{Input: m.rel, Keys: keys, Err: func() error {
+		return sqlstate.New(sqlstate.CardinalityViolation, "%s command cannot affect row a second time", what).
+			WithHint("Ensure that no rows proposed for insertion within the same command have duplicate constrained values.")
+	}})
+}
+
+// conflictKeys returns the new rows' values of an arbiter's columns. A row with a NULL among them,
+// or outside a partial index, conflicts with none, so it gets a number that no other row has.
+func (m *mutator) conflictKeys(a arbiter) memo.ColSet {
+	b := m.b
+	keys := memo.SetOf(m.insertCols(a.cols)...)
+	var nulls []scalar.Expr
+	for _, c := range keys.List() {
+		if !a.nullsNotDistinct && !m.rel.Props().NotNull.Has(c) && !m.t.Column(m.columnOf(c)).NotNull {
+			nulls = append(nulls, &scalar.IsNull{X: b.m.Var(c)})
+		}
+	}
+	if a.pred != "" {
+		indexed := b.stored(inPredicate, a.pred, m.row(m.spec.Insert), types.BoolType)
+		nulls = append(nulls, &scalar.Compare{Op: scalar.IsDistinctFrom, Left: indexed, Right: memo.True()})
+	}
+	switch len(nulls) {
+	case 0:
+		return keys
+	case 1:
+		return m.keepApart(keys, nulls[0])
+	}
+	return m.keepApart(keys, &scalar.Or{Args: nulls})
+}
+
+// keepApart returns keys and a new column, in which the rows that satisfy cond differ from all others.
+func (m *mutator) keepApart(keys memo.ColSet, cond scalar.Expr) memo.ColSet {
+	b := m.b
+	row := b.m.NewCol("row", types.IntType)
+	m.rel = b.f.Add(&memo.Ordinality{Input: m.rel, Col: row})
+	id := b.m.NewCol("apart", types.IntType)
+	zero := &scalar.Const{Value: types.Int(0), Typ: types.IntType}
+	m.project([]memo.Item{{Col: id, X: &scalar.Case{Whens: []scalar.When{{Cond: cond, Then: b.m.Var(row)}}, Else: zero, Typ: types.IntType}}})
+	return keys.With(id)
+}
+
+// matching returns the conditions under which a new row conflicts with the row m.old in an arbiter.
+func (m *mutator) matching(a arbiter) memo.Conds {
+	b := m.b
+	var on []scalar.Expr
+	for i, c := range m.insertCols(a.cols) {
+		if a.exclusion != nil {
+			on = append(on, b.operator(0, a.exclusion.Index.Named()[i].Operator, b.m.Var(c), b.m.Var(m.oldCol(a.cols[i]))))
+			continue
+		}
+		op := scalar.EQ
+		if a.nullsNotDistinct && !m.t.Column(a.cols[i]).NotNull {
+			op = scalar.IsNotDistinctFrom
+		}
+		on = append(on, &scalar.Compare{Op: op, Left: b.m.Var(c), Right: b.m.Var(m.oldCol(a.cols[i]))})
+	}
+	if a.pred != "" {
+		on = append(on, b.stored(inPredicate, a.pred, m.oldByName(), types.BoolType), b.stored(inPredicate, a.pred, m.row(m.spec.Insert), types.BoolType))
+	}
+	return b.f.Conds(on...)
+}
