@@ -115,6 +115,23 @@ func TestKeysetConditionTiesWithALoadedRow(t *testing.T) {
 	}
 }
 
+func TestTupleConditionUsesLoadedRows(t *testing.T) {
+	g := New(testCatalog(), Options{Seed: 1})
+	column := func(name string, stored ...string) ref {
+		return keyRef(IndexColumn{Column: &Column{Name: name, Type: intType, sampledAs: intType, stored: stored}}, "t")
+	}
+	refs := []ref{column("a", "1101", "1102"), column("b", "1201", "1202")}
+	tuple, seen := regexp.MustCompile(`\b(110\d)\b[^,]*, [^,]*\b(120\d)\b`), map[string]bool{}
+	for range 200 {
+		if m := tuple.FindStringSubmatch(strings.Split(g.tupleCondition(refs), "), (")[0]); m != nil {
+			seen[m[1]+" "+m[2]] = true
+		}
+	}
+	if got, want := slices.Sorted(maps.Keys(seen)), []string{"1101 1201", "1102 1202"}; !slices.Equal(got, want) {
+		t.Errorf("got the tuples %q, want %q", got, want)
+	}
+}
+
 // A join of a few views whose tables have grown would otherwise take minutes.
 func TestViewsGrowWithTheirTables(t *testing.T) {
 	for seed := range uint64(10) {

@@ -33,9 +33,12 @@ func (g *Generator) condition(sc *scope, depth int) string {
 }
 
 // likelyValue returns a constant that r is likely to equal in some rows.
-func (g *Generator) likelyValue(r ref) string {
+func (g *Generator) likelyValue(r ref) string { return g.likelyValueIn(r, g.Rand.IntN(1000)) }
+
+// likelyValueIn returns a constant that r is likely to equal in a loaded row.
+func (g *Generator) likelyValueIn(r ref, row int) string {
 	if r.column != nil && g.chance(85) {
-		return g.storedValue(columnExpr(r.column), g.Rand.IntN(1000))
+		return g.storedValue(columnExpr(r.column), row)
 	}
 	return g.constant(r.typ)
 }
@@ -94,10 +97,14 @@ func (g *Generator) comparableRef(t Type, refs []ref) (ref, bool) {
 	return pickWhere(g, refs, func(r ref) bool { return r.typ == t || related && r.typ.family() == t.family() })
 }
 
-// tupleCondition returns a condition on a row of several values.
+// tupleCondition returns a condition on a row of several values. The fields of each constant come
+// from one loaded row, because a combination of unrelated ones seldom equals any row.
 func (g *Generator) tupleCondition(refs []ref) string {
 	left := "(" + selectList(refs) + ")"
-	right := func() string { return "(" + commas(each(refs, g.likelyValue)) + ")" }
+	right := func() string {
+		row := g.Rand.IntN(1000)
+		return "(" + commas(each(refs, func(r ref) string { return g.likelyValueIn(r, row) })) + ")"
+	}
 	if g.chance(15) {
 		return left + " IS " + g.maybe(50, "NOT ") + "NULL"
 	}
