@@ -204,9 +204,10 @@ func (b *Builder) tupleOf(cols []column) scalar.Expr {
 	return t
 }
 
-// fieldOfColumn reads c.f, where c is a column that is a row.
+// fieldOfColumn reads c.f, where c is a column that is a row. It returns nil for a system column of
+// a table that is also named c.
 func (b *Builder) fieldOfColumn(s *scope, e *tree.ColumnRef) scalar.Expr {
-	if len(e.Parts) != 2 {
+	if len(e.Parts) != 2 || IsSystemColumn(e.Parts[1]) && s.seesTable(e.Parts[:1]) {
 		return nil
 	}
 	for at := s; at != nil; at = at.parent {
