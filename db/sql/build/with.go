@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"simulacrum/db/sql/memo"
+	"simulacrum/db/sql/norm"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
@@ -99,14 +100,21 @@ func (b *Builder) postponeUnreadWrites(before int, q *query) {
 	}
 }
 
-// endWith puts the buffers of a WITH around the query that may read them.
+// endWith puts the buffers of a WITH around the query that reads them. A query that nothing reads
+// does not run, unless it writes or is volatile in the default dialect.
 func (b *Builder) endWith(before int, q *query) {
 	mine := b.ctes[before:]
 	b.ctes = b.ctes[:before]
 	if b.err != nil {
 		return
 	}
-	q.rel = b.buffers(mine, q.rel)
+	for i, c := range slices.Backward(mine) {
+		props := c.q.rel.Props()
+		runsUnread := c.writes || b.cockroach() && (props.Volatile || props.Mutates)
+		if runsUnread || norm.Reads(q.rel, c.id) {
+			q.rel = b.buffers(mine[i:i+1], q.rel)
+		}
+	}
 }
 
 func (b *Builder) buffers(list []*cte, in memo.Rel) memo.Rel {

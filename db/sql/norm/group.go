@@ -324,6 +324,9 @@ func inlineWith(f *Factory, r memo.Rel) memo.Rel {
 	return f.inline(e.Input, e)
 }
 
+// Reads reports whether e or one of its subqueries reads a buffer.
+func Reads(e memo.Rel, id plan.BufferID) bool { return countScans(e, id) > 0 }
+
 // countScans counts where a buffer is read. What stands in a subquery or in the step of a recursion counts as often: it may run often.
 func countScans(e memo.Rel, id plan.BufferID) int {
 	if s, ok := e.(*memo.WithScan); ok && s.ID == id {

@@ -51,3 +51,13 @@ INSERT INTO halves VALUES (8, 8, 6, -1), (9, 9, 6, -2) ON CONFLICT (a) WHERE b >
 BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO halves VALUES (8, 8, 2, -5) ON CONFLICT (a) WHERE b > 1 AND b < 11 DO UPDATE SET b = 0; COMMIT
 SELECT k, b FROM halves WHERE a = 2
   => k|b: 3|0
+-- A WITH query that nothing reads does not run.
+CREATE SEQUENCE unread
+WITH c AS (SELECT nextval('unread')) SELECT 1 AS one
+  => one: 1
+WITH c AS (SELECT nextval('unread')), d AS (TABLE c) SELECT 1 AS one
+  => one: 1
+WITH c AS (SELECT nextval('unread') AS n), d AS (INSERT INTO u SELECT n + 10, 0 FROM c) SELECT 1 AS one
+  => one: 1
+SELECT nextval('unread')
+  => nextval: 2

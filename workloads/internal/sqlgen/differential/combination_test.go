@@ -19,8 +19,8 @@ var (
 func TestCombinations(t *testing.T) {
 	soak.Slow(t)
 	var hosts, onFocus, onOther, followed int
-	for seed := uint64(0); hosts < 6; seed++ {
-		if seed == 200 {
+	for seed := uint64(0); hosts < 12; seed++ {
+		if seed == 400 {
 			t.Fatalf("only %d episodes have a combination", hosts)
 		}
 		e := differential.NewEpisode(loadCorpus(t), seed, "e1")
