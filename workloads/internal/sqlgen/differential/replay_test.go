@@ -44,6 +44,10 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	wantMismatches(t, ref, recordScript(t, "SELECT pg_typeof(k) FROM t HAVING true"), 0)
 	wantMismatches(t, ref, recordScript(t, "CREATE TYPE pair AS (x int4, y int4)", "ALTER TABLE t ADD b pair",
 		"DELETE FROM t WHERE EXISTS (SELECT FROM t AS b WHERE b.ctid < t.ctid)"), 0)
+	wantMismatches(t, ref, recordScript(t, "SELECT DISTINCT 7 AS c, k AS a, k AS b FROM t WHERE k = 1 GROUP BY a, GROUPING SETS (c, b) ORDER BY 1"), 0)
+	wantMismatches(t, ref, recordScript(t, "CREATE TABLE c (k int4 REFERENCES t ON DELETE CASCADE)", "INSERT INTO c VALUES (1)",
+		"CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'",
+		"CREATE TRIGGER keep BEFORE DELETE ON c FOR EACH ROW EXECUTE FUNCTION skip()", "DELETE FROM t", "UPDATE c SET k = 1"), 0)
 	// Only PostgreSQL accepts the second statement, and no rollback takes its effect back.
 	wantMismatches(t, ref, recordScript(t, "SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(VARIADIC 1)", "SELECT pg_advisory_unlock(1)"), 0)
 	// PostgreSQL runs the view's subquery for a condition, although the table is empty.
