@@ -42,10 +42,12 @@ func TestDroppedColumnsAreEmptied(t *testing.T) {
 			}
 			return rows, versions
 		}
-		ask("CREATE TABLE t (k INT PRIMARY KEY, gone STRING, typed STRING, kept STRING)")
+		ask("CREATE TYPE pair AS (a STRING, b STRING)")
+		ask("CREATE TABLE t (k INT PRIMARY KEY, gone STRING, typed STRING, kept STRING, half pair DEFAULT ROW('what is half', NULL))")
 		ask("INSERT INTO t SELECT i, 'what is dropped', 'what is typed', 'what stays' FROM generate_series(1, 450) AS g(i)") // three transactions of a job
 		for _, x := range []struct{ what, change string }{
 			{"what is dropped", "ALTER TABLE t DROP COLUMN gone"},
+			{"what is half", "ALTER TABLE t DROP COLUMN half"},
 			{"what is typed", "ALTER TABLE t ALTER COLUMN typed TYPE BYTES USING 'other'"},
 		} {
 			if rows, _ := count(x.what); rows != 450 {

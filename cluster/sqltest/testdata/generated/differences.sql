@@ -61,3 +61,16 @@ WITH c AS (SELECT nextval('unread') AS n), d AS (INSERT INTO u SELECT n + 10, 0 
   => one: 1
 SELECT nextval('unread')
   => nextval: 2
+-- A composite value with NULL fields satisfies NOT NULL.
+CREATE TYPE half AS (a int4, b text); CREATE TABLE filled (k int4 PRIMARY KEY, h half NOT NULL)
+INSERT INTO filled VALUES (1, '(,)'), (2, '(1,)') ON CONFLICT DO NOTHING
+INSERT INTO filled VALUES (1, NULL) ON CONFLICT DO NOTHING
+  => error 23502
+-- With a BEFORE ROW trigger, an UPDATE counts as one of each generated column.
+CREATE TABLE sums (a int4, b int4, g int4 GENERATED ALWAYS AS (a + 1) STORED) PARTITION BY RANGE (a); CREATE TABLE all_sums PARTITION OF sums DEFAULT
+CREATE TABLE fired (name text); CREATE FUNCTION log_name() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO fired VALUES (TG_NAME); RETURN NEW; END $$
+CREATE TRIGGER of_g BEFORE UPDATE OF g ON sums EXECUTE FUNCTION log_name(); UPDATE sums SET b = 1
+CREATE TRIGGER of_row BEFORE UPDATE ON sums FOR EACH ROW EXECUTE FUNCTION log_name(); UPDATE sums SET b = 2
+ALTER TABLE sums DISABLE TRIGGER of_row; UPDATE sums SET b = 3
+SELECT name FROM fired
+  => name: of_g; of_g

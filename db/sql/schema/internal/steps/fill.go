@@ -122,7 +122,7 @@ func emptySome(e *ddl.Statement, t *catalog.Table, j *records.Job) (err error) {
 				c.Computed = ""
 				c.Default = ""
 				set = append(set, tree.Quote(c.Name)+" = NULL")
-				some = append(some, tree.Quote(c.Name)+" IS NOT NULL")
+				some = append(some, tree.Quote(c.Name)+" IS DISTINCT FROM NULL") // also a composite with NULL fields
 			}
 		}
 		if len(set) == 0 {
