@@ -211,16 +211,15 @@ func (c *Context) changesForm(cause *plan.CascadeCause, old, now []types.Datum) 
 
 // fireBefore fires the BEFORE and INSTEAD OF triggers of a row, or of the statement if both rows are
 // nil. It returns the new row, and false if a trigger has skipped the operation.
+//
+// Computed columns get their values after the last trigger. As in PostgreSQL, WHEN sees their old
+// values until a trigger has run, and functions see NULL.
 func (c *Context) fireBefore(m *plan.Mutate, event catalog.TriggerEvents, old, now []types.Datum) ([]types.Datum, bool, error) {
+	setComputed(m, now, old)
 	for i := range m.Triggers.List {
 		g := &m.Triggers.List[i]
 		if g.Def.Timing == catalog.After {
 			continue
-		}
-		for field := range now { // computed columns get their values after the last trigger
-			if m.Table.Column(m.Columns[m.Triggers.Fields[field]]).Computed != "" {
-				now[field] = nil
-			}
 		}
 		fires, err := c.matches(m, g, event, old, now)
 		if err != nil {
@@ -229,6 +228,7 @@ func (c *Context) fireBefore(m *plan.Mutate, event catalog.TriggerEvents, old, n
 		if !fires {
 			continue
 		}
+		setComputed(m, now, nil)
 		result, err := c.Triggers.FireTrigger(&Firing{Table: m.Table, Trigger: g.Def, Event: event, Old: old, New: now,
 			Assigned: m.Triggers.Assigned, InCascade: m.Triggers.Cause != nil})
 		if err != nil || result == nil && g.Def.ForEachRow {
@@ -236,9 +236,23 @@ func (c *Context) fireBefore(m *plan.Mutate, event catalog.TriggerEvents, old, n
 		}
 		if now != nil {
 			now = slices.Clone(result)
+			setComputed(m, now, nil)
 		}
 	}
 	return now, true, nil
+}
+
+// setComputed sets the computed fields of a trigger's row to those of from, or to NULL if from is nil.
+func setComputed(m *plan.Mutate, row, from []types.Datum) {
+	for field := range row {
+		if m.Table.Column(m.Columns[m.Triggers.Fields[field]]).Computed == "" {
+			continue
+		}
+		row[field] = nil
+		if from != nil {
+			row[field] = from[field]
+		}
+	}
 }
 
 // afterRow queues the AFTER ROW triggers for a row that was written, and adds it to the transition

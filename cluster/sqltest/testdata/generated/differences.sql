@@ -74,3 +74,11 @@ CREATE TRIGGER of_row BEFORE UPDATE ON sums FOR EACH ROW EXECUTE FUNCTION log_na
 ALTER TABLE sums DISABLE TRIGGER of_row; UPDATE sums SET b = 3
 SELECT name FROM fired
   => name: of_g; of_g
+-- WHEN sees the old value of a generated column that was added later, until a trigger has run.
+CREATE TABLE grown (a int4); INSERT INTO grown VALUES (1); DELETE FROM fired
+CREATE TRIGGER changed BEFORE UPDATE ON grown FOR EACH ROW WHEN (old.* IS DISTINCT FROM new.*) EXECUTE FUNCTION log_name()
+ALTER TABLE grown ADD g int4 GENERATED ALWAYS AS (a + 1) STORED
+UPDATE grown SET a = 1
+CREATE TRIGGER always BEFORE UPDATE ON grown FOR EACH ROW EXECUTE FUNCTION log_name(); UPDATE grown SET a = 1
+SELECT name FROM fired ORDER BY 1
+  => name: always; changed
