@@ -50,6 +50,7 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 		"CREATE TRIGGER keep BEFORE DELETE ON c FOR EACH ROW EXECUTE FUNCTION skip()", "DELETE FROM t", "UPDATE c SET k = 1"), 0)
 	wantMismatches(t, ref, recordScript(t, `CREATE COLLATION plain FROM "C"`, "CREATE DOMAIN d AS text COLLATE plain", "DROP COLLATION plain"), 0)
 	wantMismatches(t, ref, recordScript(t, "CREATE UNIQUE INDEX ON t (v) WHERE k > 0", "INSERT INTO t VALUES (3, 'a') ON CONFLICT (v) WHERE k > NULL AND k < 9 DO NOTHING"), 0)
+	wantMismatches(t, ref, recordScript(t, "CREATE VIEW w AS SELECT ROW(k, v) AS r FROM t"), 0)
 	// Only PostgreSQL accepts the second statement, and no rollback takes its effect back.
 	wantMismatches(t, ref, recordScript(t, "SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(VARIADIC 1)", "SELECT pg_advisory_unlock(1)"), 0)
 	// PostgreSQL runs the view's subquery for a condition, although the table is empty.
