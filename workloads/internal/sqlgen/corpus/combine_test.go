@@ -50,3 +50,17 @@ func TestRefusedCommitIsRepeated(t *testing.T) {
 		}
 	}
 }
+
+// Features meet only if the examples that are grafted on a table use the same column.
+func TestGraftsPreferTheFocus(t *testing.T) {
+	g := &Generator{rand: rand.New(rand.NewPCG(1, 0))}
+	host := &table{columns: []string{"n1", "n2"}, types: []uint32{pgtype.Int4OID, pgtype.Int4OID}, focus: "n2"}
+	example := Parse("CREATE TABLE t (a int4)").Tree.(*tree.CreateTable)
+	uses := map[string]int{}
+	for range 1000 {
+		uses[g.matchColumns(example, host)["a"]]++
+	}
+	if uses["n1"] == 0 || uses["n2"] < 3*uses["n1"] {
+		t.Errorf("the example's column became %v, want mostly n2", uses)
+	}
+}
