@@ -40,7 +40,8 @@ func (m *mutator) arbiters(oc *tree.OnConflict) []arbiter {
 	return found
 }
 
-// findArbiters returns the unique indexes that the target of ON CONFLICT selects, or all if it has none.
+// findArbiters returns the unique indexes that the target of ON CONFLICT selects, or all if it has
+// none. A target never selects an index that only a partition has.
 func (m *mutator) findArbiters(oc *tree.OnConflict) []arbiter {
 	b := m.b
 	var all []arbiter
@@ -51,7 +52,11 @@ func (m *mutator) findArbiters(oc *tree.OnConflict) []arbiter {
 		least = catalog.WriteOnly
 	}
 	for i := range m.t.Indexes {
-		if ix := &m.t.Indexes[i]; (ix.Unique || i == 0 || ix.Deferrable != nil) && ix.State >= least {
+		ix := &m.t.Indexes[i]
+		if len(oc.Columns) > 0 && m.isLocal(ix) {
+			continue
+		}
+		if (ix.Unique || i == 0 || ix.Deferrable != nil) && ix.State >= least {
 			all, names = append(all, arbiterOf(ix)), append(names, ix.Name)
 		} else if x := m.exclusionOf(ix); x != nil && len(oc.Columns) == 0 {
 			all, names = append(all, arbiter{cols: x.Columns, pred: ix.Predicate, deferrable: ix.Exclusion.Deferrable, exclusion: x}), append(names, ix.Name)

@@ -373,12 +373,24 @@ func (m *mutator) ownConstraint(name string) string {
 	if m.root == nil {
 		return name
 	}
-	x := m.root.tree.root.IndexNamed(name)
+	if x := m.ownIndex(m.root.tree.root.IndexNamed(name)); x != nil {
+		return x.Name
+	}
+	return name
+}
+
+// ownIndex returns the member's index that is attached to x, an index of the root, or nil.
+func (m *mutator) ownIndex(x *catalog.Index) *catalog.Index {
 	for _, t := range slices.Backward(m.referencedAs()) {
 		x = t.AttachedIndex(x)
 	}
-	if x == nil {
-		return name
+	return x
+}
+
+// isLocal reports whether ix belongs to a partition alone, and not to the table that the statement names.
+func (m *mutator) isLocal(ix *catalog.Index) bool {
+	if m.root == nil || m.root.t.PartitionKey == nil {
+		return false
 	}
-	return x.Name
+	return !slices.ContainsFunc(m.root.tree.root.Indexes, func(x catalog.Index) bool { return m.ownIndex(&x) == ix })
 }

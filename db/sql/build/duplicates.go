@@ -8,14 +8,14 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// findRow joins each new row with the row that it conflicts with, if any. The statement, which is
-// named what in the error, fails if it would change a row twice.
-func (m *mutator) findRow(arbiters []arbiter, what string) {
+// findRow joins each new row with the row that it conflicts with, if any. It makes the command fail
+// if that would change a row twice.
+func (m *mutator) findRow(arbiters []arbiter, command string) {
 	b := m.b
 	several := m.rel.Props().Max > 1
 	for _, a := range arbiters {
 		if several {
-			m.refuseRepeated(m.conflictKeys(a), what)
+			m.refuseRepeated(m.conflictKeys(a), command)
 		}
 	}
 	if len(arbiters) == 1 {
@@ -24,10 +24,13 @@ func (m *mutator) findRow(arbiters []arbiter, what string) {
 	} else {
 		key := m.firstConflict(arbiters)
 		if several { // different arbiters may lead two new rows to one old row
-			m.refuseRepeated(m.keepApart(memo.SetOf(key...), &scalar.IsNull{X: b.m.Var(key[0])}), what)
+			m.refuseRepeated(m.keepApart(memo.SetOf(key...), &scalar.IsNull{X: b.m.Var(key[0])}), command)
 		}
 		table := m.read(true)
 		m.rel = b.joinDuplicates(plan.Left, m.rel, table, b.f.Conds(b.equal(key, m.oldKey())...))
+		if m.spec.RowLocks {
+			m.retryIfDeleted(key[0])
+		}
 	}
 	m.spec.Canary = m.oldKey()[0]
 	for _, c := range m.cols {
@@ -58,6 +61,15 @@ func (m *mutator) firstConflict(arbiters []arbiter) []scalar.Col {
 	return key
 }
 
+// retryIfDeleted repeats the search for a new row whose conflict, found in the snapshot, is gone at
+// the newest version. The row may still conflict in a later arbiter, so it must not count as new.
+func (m *mutator) retryIfDeleted(conflict scalar.Col) {
+	b := m.b
+	deleted := &scalar.And{Args: []scalar.Expr{&scalar.IsNull{X: b.m.Var(conflict), Not: true}, &scalar.IsNull{X: b.m.Var(m.oldKey()[0])}}}
+	retry := raise(types.BoolType, []scalar.Expr{b.m.Var(conflict)}, func([]types.Datum) error { return plan.ErrConflictChanged })
+	m.rel = b.f.Select(m.rel, b.f.Conds(&scalar.Case{Whens: []scalar.When{{Cond: deleted, Then: retry}}, Else: memo.True(), Typ: types.BoolType}))
+}
+
 // oldKey returns the columns of m.old that hold the primary key, in its order.
 func (m *mutator) oldKey() (key []scalar.Col) {
 	for _, c := range m.t.Primary().Columns {
@@ -67,15 +79,15 @@ func (m *mutator) oldKey() (key []scalar.Col) {
 }
 
 // refuseRepeated makes the statement fail if two new rows have the same values in the columns keys.
-func (m *mutator) refuseRepeated(keys memo.ColSet, what string) {
+func (m *mutator) refuseRepeated(keys memo.ColSet, command string) {
 	m.rel = m.b.f.Add(&memo.DistinctOn{Input: m.rel, Keys: keys, Err: func() error {
-		return sqlstate.New(sqlstate.CardinalityViolation, "%s command cannot affect row a second time", what).
+		return sqlstate.New(sqlstate.CardinalityViolation, "%s command cannot affect row a second time", command).
 			WithHint("Ensure that no rows proposed for insertion within the same command have duplicate constrained values.")
 	}})
 }
 
 // conflictKeys returns the new rows' values of an arbiter's columns. A row with a NULL among them,
-// or outside a partial index, conflicts with none, so it gets a number that no other row has.
+// or outside a partial index, conflicts with none, so keepApart gives it a number of its own.
 func (m *mutator) conflictKeys(a arbiter) memo.ColSet {
 	b := m.b
 	keys := memo.SetOf(m.insertCols(a.cols)...)
@@ -98,7 +110,8 @@ func (m *mutator) conflictKeys(a arbiter) memo.ColSet {
 	return m.keepApart(keys, &scalar.Or{Args: nulls})
 }
 
-// keepApart returns keys and a new column, in which the rows that satisfy cond differ from all others.
+// keepApart adds a column to m.rel in which each row that satisfies cond differs from all others,
+// and returns keys with that column.
 func (m *mutator) keepApart(keys memo.ColSet, cond scalar.Expr) memo.ColSet {
 	b := m.b
 	row := b.m.NewCol("row", types.IntType)

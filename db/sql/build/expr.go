@@ -139,7 +139,7 @@ func (b *Builder) dispatch(p *place, e tree.Expr) scalar.Expr {
 		return b.call(p, e)
 	case *tree.Star:
 		if e.X != nil {
-			return b.expr(p, e.X)
+			return b.composite(p, e)
 		}
 		if len(e.Parts) > 0 {
 			return b.starRow(p.s, e)

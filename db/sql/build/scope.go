@@ -204,8 +204,8 @@ func (b *Builder) tupleOf(cols []column) scalar.Expr {
 	return t
 }
 
-// fieldOfColumn reads c.f, where c is a column that is a row. It returns nil for a system column of
-// a table that is also named c.
+// fieldOfColumn builds c.f as the field f of the composite column c. It returns nil if there is no
+// such column, or if f is a system column of a table that is also named c.
 func (b *Builder) fieldOfColumn(s *scope, e *tree.ColumnRef) scalar.Expr {
 	if len(e.Parts) != 2 || IsSystemColumn(e.Parts[1]) && s.seesTable(e.Parts[:1]) {
 		return nil
@@ -253,6 +253,15 @@ func (b *Builder) starRow(s *scope, e *tree.Star) scalar.Expr {
 		return b.m.Var(cols[0].id)
 	}
 	return b.rowOf(cols)
+}
+
+// composite builds the x of (x).*, which must be a row.
+func (b *Builder) composite(p *place, e *tree.Star) scalar.Expr {
+	x := b.expr(p, e.X)
+	if x.Type().Family != types.TupleFamily {
+		b.failf(e.Position(), sqlstate.WrongObjectType, "type %s is not composite", x.Type())
+	}
+	return x
 }
 
 // starColumns returns the columns that * or t.* stands for. A table may have none.

@@ -435,12 +435,11 @@ func (b *Builder) results(c *core, items []tree.SelectItem) []result {
 				out = append(out, result{name: col.name, x: b.m.Var(col.id), null: col.null, unknown: col.unknown})
 			}
 		case ok:
-			x := b.expr(p, star.X)
-			t := x.Type()
-			if t.Family != types.TupleFamily {
-				b.failf(star.Position(), sqlstate.WrongObjectType, "type %s is not composite", t)
+			x := b.composite(p, star)
+			if b.err != nil {
 				return nil
 			}
+			t := x.Type()
 			for i := range t.Fields {
 				name := "f" + itoa(i+1)
 				if i < len(t.Labels) {

@@ -101,7 +101,7 @@ func (b *Builder) postponeUnreadWrites(before int, q *query) {
 }
 
 // endWith puts the buffers of a WITH around the query that reads them. A query that nothing reads
-// does not run, unless it writes or is volatile in the default dialect.
+// runs only if it writes. In the default dialect, a volatile one runs too.
 func (b *Builder) endWith(before int, q *query) {
 	mine := b.ctes[before:]
 	b.ctes = b.ctes[:before]
@@ -110,7 +110,7 @@ func (b *Builder) endWith(before int, q *query) {
 	}
 	for i, c := range slices.Backward(mine) {
 		props := c.q.rel.Props()
-		runsUnread := c.writes || b.cockroach() && (props.Volatile || props.Mutates)
+		runsUnread := c.writes || props.Mutates || props.Volatile && b.cockroach()
 		if runsUnread || norm.Reads(q.rel, c.id) {
 			q.rel = b.buffers(mine[i:i+1], q.rel)
 		}

@@ -42,3 +42,10 @@ func TestConflictTargetMatchesPredicateThatSimplifies(t *testing.T) {
 	s.run("INSERT INTO t VALUES (1, 0), (1, 2) ON CONFLICT (a) WHERE c IN (0, 0, 2::DECIMAL) DO NOTHING")
 	s.expect("SELECT count(*) FROM t", "count\n  1\n")
 }
+
+func TestWriteInsideUnreadRecursiveQueryRuns(t *testing.T) {
+	s := openSession(t, sqltest.New(t, 1), 0)
+	s.run("SET dialect = postgresql; CREATE TABLE t (k INT PRIMARY KEY)")
+	s.run("WITH RECURSIVE r AS (WITH d AS (INSERT INTO t VALUES (1)) SELECT 1 UNION SELECT 2) SELECT 1")
+	s.expect("SELECT count(*) FROM t", "count\n  1\n")
+}

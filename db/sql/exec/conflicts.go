@@ -6,6 +6,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/rules"
 	"simulacrum/db/sql/fetch"
+	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )
@@ -13,9 +14,6 @@ import (
 // ON CONFLICT must act on the newest rows, but it searches a snapshot. If the row that it found has
 // changed, or its insert meets a newer row, it searches again at a new snapshot. DO NOTHING need not
 // if the changed row still conflicts.
-
-// errConflictChanged reports that the row which ON CONFLICT found has changed since the snapshot.
-var errConflictChanged = errors.New("the conflicting row has changed")
 
 // runBatch runs ON CONFLICT for all rows of the input batch at once. If it meets a concurrent
 // transaction it has no effect, and leaves the rows to runRow.
@@ -28,7 +26,7 @@ func (l *rowLoop) runBatch() (*types.Batch, error) {
 		l.c.noWait = true
 		out, undo, err := l.attempt()
 		l.c.noWait = false
-		if err == errConflictChanged || fetch.BlockedAt(err) != nil || duplicateOf(err) != nil || raceOf(err) != nil {
+		if err == plan.ErrConflictChanged || fetch.BlockedAt(err) != nil || duplicateOf(err) != nil || raceOf(err) != nil {
 			return nil, undo()
 		}
 		l.next = l.batch.N
@@ -42,9 +40,9 @@ func (l *rowLoop) resolveConflicts() (*types.Batch, error) {
 	for retried := false; ; retried = true {
 		out, undo, err := l.attempt()
 		switch dup := duplicateOf(err); {
-		case err == errConflictChanged && retried && c.isolation() == kv.RepeatableRead:
+		case err == plan.ErrConflictChanged && retried && c.isolation() == kv.RepeatableRead:
 			return nil, c.concurrentChange("update")
-		case err == errConflictChanged: // nothing was written, and the row stays locked
+		case err == plan.ErrConflictChanged: // nothing was written, and the row stays locked
 		case dup != nil && c.Txn.ReadTimestamp().Less(dup.Timestamp):
 			if err := undo(); err != nil {
 				return nil, err

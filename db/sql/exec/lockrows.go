@@ -254,7 +254,7 @@ func (l *lockRows) acquire(lock *rowLock) (isNewer bool, err error) {
 			// that was free when this row was found, which PostgreSQL does not look at again.
 			return true, nil
 		case l.n.Conflict:
-			return false, errConflictChanged
+			return false, plan.ErrConflictChanged
 		case lock.request.Row.IfUnchanged && change.Kind == kv.RowDeleted && l.c.writing:
 			return false, l.c.concurrentChange("delete")
 		case lock.request.Row.IfUnchanged:
@@ -294,7 +294,7 @@ func (l *lockRows) send(lock *rowLock) error {
 
 // recheck evaluates the next row again with the newest versions, and adds it to out if it qualifies.
 // Other tables, and subqueries, keep the statement's snapshot. If a row of ON CONFLICT does not
-// qualify, it returns errConflictChanged.
+// qualify, it returns plan.ErrConflictChanged.
 func (l *lockRows) recheck(changed []rowLock, out *types.Batch) error {
 	c := l.c
 	c.probe(rules.RowRechecked)
@@ -313,7 +313,7 @@ func (l *lockRows) recheck(changed []rowLock, out *types.Batch) error {
 			values[step.Col] = v
 		case v == types.Bool(true):
 		case l.n.Conflict:
-			return errConflictChanged
+			return plan.ErrConflictChanged
 		case len(step.Padded) == 0:
 			return nil
 		default:

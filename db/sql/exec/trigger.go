@@ -212,8 +212,8 @@ func (c *Context) changesForm(cause *plan.CascadeCause, old, now []types.Datum) 
 // fireBefore fires the BEFORE and INSTEAD OF triggers of a row, or of the statement if both rows are
 // nil. It returns the new row, and false if a trigger has skipped the operation.
 //
-// Computed columns get their values after the last trigger. As in PostgreSQL, WHEN sees their old
-// values until a trigger has run, and functions see NULL.
+// Computed columns get their values after the last trigger. As in PostgreSQL, functions see NULL
+// in them, and WHEN sees their old values or those that the previous trigger has returned.
 func (c *Context) fireBefore(m *plan.Mutate, event catalog.TriggerEvents, old, now []types.Datum) ([]types.Datum, bool, error) {
 	setComputed(m, now, old)
 	for i := range m.Triggers.List {
@@ -236,7 +236,6 @@ func (c *Context) fireBefore(m *plan.Mutate, event catalog.TriggerEvents, old, n
 		}
 		if now != nil {
 			now = slices.Clone(result)
-			setComputed(m, now, nil)
 		}
 	}
 	return now, true, nil

@@ -1,12 +1,17 @@
 package plan
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/scalar"
 )
+
+// ErrConflictChanged reports that the row which ON CONFLICT found has changed since the snapshot.
+// The statement then searches again.
+var ErrConflictChanged = errors.New("the conflicting row has changed")
 
 // LockRows locks the table rows behind each row of its input, in order and only as they are needed.
 // If one has changed since the snapshot, it substitutes the newest version and runs Recheck, like

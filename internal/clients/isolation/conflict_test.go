@@ -39,3 +39,22 @@ func TestDoNothingAfterWaitForSecondKey(t *testing.T) {
 		}
 	}
 }
+
+// The new row conflicts with another row in each of two partial indexes. If the first of those rows
+// goes away, DO UPDATE changes the second.
+func TestDoUpdateWithTwoArbiters(t *testing.T) {
+	soak.Slow(t)
+	const schema = "CREATE TABLE z (k int4 PRIMARY KEY, a int4, b int4, n int4); " +
+		"CREATE UNIQUE INDEX ON z (a) WHERE b > 0; CREATE UNIQUE INDEX ON z (a) WHERE b < 11"
+	const upsert = "INSERT INTO z VALUES (9, 1, 5, 0) ON CONFLICT (a) WHERE b > 1 AND b < 11 DO UPDATE SET n = z.n + 1 RETURNING k"
+	p := pair{newSimulated(t, 1), newReference(t)}
+	p.ours.control(schema)
+	p.theirs.control(schema)
+	for _, change := range []string{"DELETE FROM z", "UPDATE z SET n = 5", "UPDATE z SET a = 7", "UPDATE z SET k = 7"} {
+		c := p.run(t, script{"DELETE FROM z; INSERT INTO z VALUES (1, 1, 12, 0), (2, 1, -1, 0)", "SELECT * FROM z ORDER BY k",
+			[]step{{0, "BEGIN"}, {0, change + " WHERE k = 1"}, {1, upsert}, {0, "COMMIT"}}})
+		if c.verdict != agree {
+			t.Errorf("%s:\n%s", c.verdict, c)
+		}
+	}
+}

@@ -82,3 +82,20 @@ UPDATE grown SET a = 1
 CREATE TRIGGER always BEFORE UPDATE ON grown FOR EACH ROW EXECUTE FUNCTION log_name(); UPDATE grown SET a = 1
 SELECT name FROM fired ORDER BY 1
   => name: always; changed
+-- WHEN sees the generated value that the previous trigger has returned.
+CREATE FUNCTION keep_old() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN OLD; END $$
+CREATE TRIGGER back BEFORE UPDATE ON grown FOR EACH ROW EXECUTE FUNCTION keep_old(); DELETE FROM fired; UPDATE grown SET a = 2
+SELECT name FROM fired
+  => name: always
+-- An index that only a partition has is no arbiter for a target.
+CREATE TABLE spread (k int4, a int4, b int4) PARTITION BY RANGE (a); CREATE TABLE all_spread PARTITION OF spread DEFAULT
+CREATE UNIQUE INDEX ON all_spread (a) WHERE b < 11; CREATE UNIQUE INDEX ON spread (a) WHERE b > 0
+INSERT INTO spread VALUES (1, 1, -1), (2, 1, 12), (3, 2, -1)
+INSERT INTO spread VALUES (4, 1, 5) ON CONFLICT (a) WHERE b > 0 AND b < 9 DO UPDATE SET b = spread.b * 2 RETURNING k
+  => k: 2
+INSERT INTO spread VALUES (4, 2, 5) ON CONFLICT (a) WHERE b > 0 AND b < 9 DO NOTHING
+  => error 23505
+INSERT INTO spread VALUES (4, 2, 5) ON CONFLICT DO NOTHING
+-- Only a composite value can be expanded.
+SELECT ROW((k).*) FROM spread
+  => error 42809
