@@ -190,7 +190,8 @@ func (s *Statement) IsPhysical() bool {
 	case *tree.Set:
 		return n.Name == "distsql" || strings.HasPrefix(n.Name, "optimizer")
 	case *tree.AlterTable:
-		return !slices.ContainsFunc(n.Commands, isLogical)
+		// The query of SPLIT AT or RELOCATE can have effects of its own.
+		return !slices.ContainsFunc(n.Commands, isLogical) && !s.Mentions("insert", "upsert", "update", "delete", "nextval", "setval")
 	}
 	return false
 }

@@ -51,6 +51,7 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	wantMismatches(t, ref, recordScript(t, `CREATE COLLATION plain FROM "C"`, "CREATE DOMAIN d AS text COLLATE plain", "DROP COLLATION plain"), 0)
 	wantMismatches(t, ref, recordScript(t, "CREATE UNIQUE INDEX ON t (v) WHERE k > 0", "INSERT INTO t VALUES (3, 'a') ON CONFLICT (v) WHERE k > NULL AND k < 9 DO NOTHING"), 0)
 	wantMismatches(t, ref, recordScript(t, "CREATE VIEW w AS SELECT ROW(k, v) AS r FROM t"), 0)
+	wantMismatches(t, ref, recordScript(t, splitThatDeletes, "TABLE t"), 0)
 	// Only PostgreSQL accepts the second statement, and no rollback takes its effect back.
 	wantMismatches(t, ref, recordScript(t, "SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(VARIADIC 1)", "SELECT pg_advisory_unlock(1)"), 0)
 	// PostgreSQL runs the view's subquery for a condition, although the table is empty.
@@ -191,9 +192,12 @@ func TestEpisodesRepeat(t *testing.T) {
 	}
 }
 
+const splitThatDeletes = "ALTER TABLE t SPLIT AT WITH w AS (DELETE FROM t RETURNING k) VALUES (2)"
+
 // The reference skips what only places data, but not the other commands of such a statement.
 func TestPlacementBesideOtherCommands(t *testing.T) {
 	wantMismatches(t, builtIn(), recordScript(t, "ALTER TABLE t UNSPLIT ALL, RENAME TO u", "TABLE u", "TABLE t"), 0)
+	wantMismatches(t, builtIn(), recordScript(t, splitThatDeletes, "TABLE t"), 0)
 }
 
 // A statement can raise the SQLSTATE of an interruption itself. That is a result like any other.
