@@ -49,3 +49,8 @@ func TestWriteInsideUnreadRecursiveQueryRuns(t *testing.T) {
 	s.run("WITH RECURSIVE r AS (WITH d AS (INSERT INTO t VALUES (1)) SELECT 1 UNION SELECT 2) SELECT 1")
 	s.expect("SELECT count(*) FROM t", "count\n  1\n")
 }
+
+func TestGeneratedColumnCannotReadWholeRow(t *testing.T) {
+	s := openSession(t, sqltest.New(t, 1), 0)
+	s.expect("CREATE TABLE t (a INT, missing BOOL AS (t IS NULL) STORED)", "error 42P17")
+}

@@ -42,7 +42,7 @@ func DefaultType(e *ddl.Statement, x tree.Expr, want *types.Type) error {
 // Expressions returns an error if a default, computed column, check or index predicate of t does
 // not compile, or if a generated column reads the whole row. It previews t.
 func Expressions(e *ddl.Statement, t *catalog.Table) error {
-	if err := checkNoWholeRow(e, t); err != nil {
+	if err := checkNoWholeRow(t); err != nil {
 		return err
 	}
 	if err := e.Preview(t); err != nil {
@@ -59,10 +59,10 @@ func Expressions(e *ddl.Statement, t *catalog.Table) error {
 	return e.Runner.Prepare(fmt.Sprintf("INSERT INTO [%d AS t] DEFAULT VALUES", t.ID))
 }
 
-// checkNoWholeRow refuses a generated column that reads the whole row, as PostgreSQL does: its stored
-// values would be outdated by the next ADD COLUMN. The hidden column of an index expression may.
-func checkNoWholeRow(e *ddl.Statement, t *catalog.Table) error {
-	if !e.Session.Postgres || t.ColumnNamed(t.Name) != nil {
+// checkNoWholeRow refuses a generated column that reads the whole row, since that includes the
+// column itself. The hidden column of an index expression may, because it is no part of the row.
+func checkNoWholeRow(t *catalog.Table) error {
+	if t.ColumnNamed(t.Name) != nil {
 		return nil
 	}
 	for _, c := range t.Columns {
