@@ -156,18 +156,11 @@ func (b *Builder) typeDefault(c *catalog.Column) scalar.Expr {
 	return b.checkDomains(memo.Null(c.Type), c.Type)
 }
 
-// hasDomainDefault reports whether the domain of a column has a default. As in PostgreSQL, NULL
-// counts only if it needs a conversion: to a modifier of the base type, or to another domain.
+// hasDomainDefault reports whether the domain of a column has a default other than NULL.
 func (b *Builder) hasDomainDefault(c *catalog.Column) bool {
 	if c.Type.DomainID == 0 {
 		return false
 	}
 	u := b.domain(c.Type)
-	if u == nil || u.Domain.Default == "" {
-		return false
-	}
-	base := u.Domain.Base
-	hasLength := base.Width > 0 && base.Family != types.IntFamily && base.Family != types.FloatFamily
-	needsConversion := base.DomainID != 0 || hasLength || base.Precision > 0 || base.PrecisionSet
-	return needsConversion || strings.Trim(u.Domain.Default, "()") != "NULL"
+	return u != nil && u.Domain.Default != "" && strings.Trim(u.Domain.Default, "()") != "NULL"
 }

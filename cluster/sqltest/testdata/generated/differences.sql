@@ -99,8 +99,3 @@ INSERT INTO spread VALUES (4, 2, 5) ON CONFLICT DO NOTHING
 -- Only a composite value can be expanded.
 SELECT ROW((k).*) FROM spread
   => error 42809
--- In a view, a domain's DEFAULT NULL hides the table's default if the NULL needs a conversion.
-CREATE DOMAIN short AS varchar(5) DEFAULT NULL; CREATE DOMAIN long AS text DEFAULT NULL; CREATE DOMAIN longer AS long DEFAULT NULL
-CREATE TABLE texts (k int4, a short DEFAULT 'a', b long DEFAULT 'b', c longer DEFAULT 'c'); CREATE VIEW all_texts AS TABLE texts
-INSERT INTO all_texts (k) VALUES (1) RETURNING *
-  => k|a|b|c: 1|NULL|b|NULL
