@@ -2,12 +2,11 @@ package validate
 
 import (
 	"fmt"
-	"slices"
 
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/schema/internal/ddl"
-	"simulacrum/db/sql/schema/internal/sqltext"
 	"simulacrum/db/sql/schema/internal/tabledesc"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
@@ -42,7 +41,7 @@ func DefaultType(e *ddl.Statement, x tree.Expr, want *types.Type) error {
 // Expressions returns an error if a default, computed column, check or index predicate of t does
 // not compile, or if a generated column reads the whole row. It previews t.
 func Expressions(e *ddl.Statement, t *catalog.Table) error {
-	if err := checkNoWholeRow(t); err != nil {
+	if err := checkNoWholeRow(e, t); err != nil {
 		return err
 	}
 	if err := e.Preview(t); err != nil {
@@ -61,14 +60,34 @@ func Expressions(e *ddl.Statement, t *catalog.Table) error {
 
 // checkNoWholeRow refuses a generated column that reads the whole row, since that includes the
 // column itself. The hidden column of an index expression may, because it is no part of the row.
-func checkNoWholeRow(t *catalog.Table) error {
-	if t.ColumnNamed(t.Name) != nil {
-		return nil
-	}
+func checkNoWholeRow(e *ddl.Statement, t *catalog.Table) error {
 	for _, c := range t.Columns {
-		if !c.Hidden && slices.Contains(sqltext.ColumnsOf(c.Computed), t.Name) {
+		if !c.Hidden && c.Computed != "" && readsWholeRow(t, c.Computed, e.Session.Postgres) {
 			return tabledesc.InvalidObject("cannot use whole-row variable in the generation expression of column %q", c.Name)
 		}
 	}
 	return nil
+}
+
+// readsWholeRow reports whether a stored expression of t names the table's row, as t or t.*. Selecting
+// one field of it counts only if withFields is set.
+func readsWholeRow(t *catalog.Table, text string, withFields bool) (found bool) {
+	x, err := parser.ParseExpr(text)
+	if err != nil {
+		return false // compiling the expression reports it
+	}
+	var selectedFrom tree.Node
+	tree.Walk(x, func(n tree.Node) {
+		switch n := n.(type) {
+		case *tree.Field:
+			if !withFields {
+				selectedFrom = n.X
+			}
+		case *tree.ColumnRef:
+			found = found || n != selectedFrom && n.Parts[len(n.Parts)-1] == t.Name && t.ColumnNamed(t.Name) == nil
+		case *tree.Star:
+			found = found || n != selectedFrom && n.X == nil
+		}
+	})
+	return found
 }
