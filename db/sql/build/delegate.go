@@ -392,5 +392,8 @@ func (m *mutator) isLocal(ix *catalog.Index) bool {
 	if m.root == nil || m.root.t.PartitionKey == nil {
 		return false
 	}
+	if ix == m.t.Primary() && m.t.Column(ix.Columns[0].Column).Hidden {
+		return false // row IDs are not attached to each other
+	}
 	return !slices.ContainsFunc(m.root.tree.root.Indexes, func(x catalog.Index) bool { return m.ownIndex(&x) == ix })
 }

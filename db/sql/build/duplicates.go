@@ -61,8 +61,9 @@ func (m *mutator) firstConflict(arbiters []arbiter) []scalar.Col {
 	return key
 }
 
-// retryIfDeleted repeats the search for a new row whose conflict, found in the snapshot, is gone at
-// the newest version. The row may still conflict in a later arbiter, so it must not count as new.
+// retryIfDeleted adds a filter that fails with plan.ErrConflictChanged if the conflict that the
+// snapshot has is gone at the newest version. The row loop then searches again: the new row may
+// still conflict in a later arbiter, so it must not be inserted.
 func (m *mutator) retryIfDeleted(conflict scalar.Col) {
 	b := m.b
 	deleted := &scalar.And{Args: []scalar.Expr{&scalar.IsNull{X: b.m.Var(conflict), Not: true}, &scalar.IsNull{X: b.m.Var(m.oldKey()[0])}}}

@@ -53,4 +53,14 @@ func TestWriteInsideUnreadRecursiveQueryRuns(t *testing.T) {
 func TestGeneratedColumnCannotReadWholeRow(t *testing.T) {
 	s := openSession(t, sqltest.New(t, 1), 0)
 	s.expect("CREATE TABLE t (a INT, missing BOOL AS (t IS NULL) STORED)", "error 42P17")
+	s.expect("CREATE TABLE t (a INT, missing BOOL AS (t.* IS NULL) STORED)", "error 42P17")
+	s.run("CREATE TABLE t (a INT, b INT AS ((t).a + 1) STORED); INSERT INTO t VALUES (1)")
+	s.expect("SELECT b FROM t", "b\n  2\n")
+}
+
+func TestConflictOnHiddenKeyOfPartitions(t *testing.T) {
+	s := openSession(t, sqltest.New(t, 1), 0)
+	s.run("CREATE TABLE t (a INT) PARTITION BY RANGE (a); CREATE TABLE rest PARTITION OF t DEFAULT")
+	s.run("INSERT INTO t VALUES (1) ON CONFLICT (rowid) DO NOTHING")
+	s.expect("SELECT a FROM t", "a\n  1\n")
 }

@@ -42,7 +42,7 @@ func (l *rowLoop) resolveConflicts() (*types.Batch, error) {
 		switch dup := duplicateOf(err); {
 		case err == plan.ErrConflictChanged && retried && c.isolation() == kv.RepeatableRead:
 			return nil, c.concurrentChange("update")
-		case err == plan.ErrConflictChanged: // nothing was written, and the row stays locked
+		case err == plan.ErrConflictChanged: // nothing was written, and the row stays locked if it still exists
 		case dup != nil && c.Txn.ReadTimestamp().Less(dup.Timestamp):
 			if err := undo(); err != nil {
 				return nil, err

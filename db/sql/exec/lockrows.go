@@ -82,13 +82,18 @@ func newLockRows(c *Context, n *plan.LockRows) (Operator, error) {
 	return l, err
 }
 
-// looksUpUniqueKey reports whether the rows of n come from a lookup join on a unique index.
+// looksUpUniqueKey reports whether the rows of n come from a lookup join on a unique index,
+// through any projections and filters.
 func looksUpUniqueKey(n plan.Node) bool {
-	if p, ok := n.(*plan.Project); ok {
-		return looksUpUniqueKey(p.Input)
+	switch n := n.(type) {
+	case *plan.Project:
+		return looksUpUniqueKey(n.Input)
+	case *plan.Filter:
+		return looksUpUniqueKey(n.Input)
+	case *plan.LookupJoin:
+		return n.Index.Unique
 	}
-	j, ok := n.(*plan.LookupJoin)
-	return ok && j.Index.Unique
+	return false
 }
 
 func (l *lockRows) Next() (*types.Batch, error) {

@@ -50,9 +50,14 @@ func TestDoUpdateWithTwoArbiters(t *testing.T) {
 	p := pair{newSimulated(t, 1), newReference(t)}
 	p.ours.control(schema)
 	p.theirs.control(schema)
+	// At REPEATABLE READ, the statement waits for the lock on a newer row before it fails.
+	interleavings := [][]step{{{1, "BEGIN ISOLATION LEVEL REPEATABLE READ"}, {1, "SELECT count(*) FROM z"},
+		{0, "UPDATE z SET n = 5 WHERE k = 1"}, {0, "BEGIN"}, {0, "SELECT k FROM z WHERE k = 1 FOR UPDATE"}, {1, upsert}, {0, "COMMIT"}}}
 	for _, change := range []string{"DELETE FROM z", "UPDATE z SET n = 5", "UPDATE z SET a = 7", "UPDATE z SET k = 7"} {
-		c := p.run(t, script{"DELETE FROM z; INSERT INTO z VALUES (1, 1, 12, 0), (2, 1, -1, 0)", "SELECT * FROM z ORDER BY k",
-			[]step{{0, "BEGIN"}, {0, change + " WHERE k = 1"}, {1, upsert}, {0, "COMMIT"}}})
+		interleavings = append(interleavings, []step{{0, "BEGIN"}, {0, change + " WHERE k = 1"}, {1, upsert}, {0, "COMMIT"}})
+	}
+	for _, steps := range interleavings {
+		c := p.run(t, script{"DELETE FROM z; INSERT INTO z VALUES (1, 1, 12, 0), (2, 1, -1, 0)", "SELECT * FROM z ORDER BY k", steps})
 		if c.verdict != agree {
 			t.Errorf("%s:\n%s", c.verdict, c)
 		}
