@@ -52,6 +52,7 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	wantMismatches(t, ref, recordScript(t, "CREATE UNIQUE INDEX ON t (v) WHERE k > 0", "INSERT INTO t VALUES (3, 'a') ON CONFLICT (v) WHERE k > NULL AND k < 9 DO NOTHING"), 0)
 	wantMismatches(t, ref, recordScript(t, "CREATE VIEW w AS SELECT ROW(k, v) AS r FROM t"), 0)
 	wantMismatches(t, ref, recordScript(t, splitThatDeletes, "TABLE t"), 0)
+	wantMismatches(t, ref, recordScript(t, "SELECT format_type(2283, 2)"), 0)
 	// Only PostgreSQL accepts the second statement, and no rollback takes its effect back.
 	wantMismatches(t, ref, recordScript(t, "SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(VARIADIC 1)", "SELECT pg_advisory_unlock(1)"), 0)
 	// PostgreSQL runs the view's subquery for a condition, although the table is empty.
@@ -70,6 +71,13 @@ func TestUnspecifiedResultsAreListed(t *testing.T) {
 	e = recordScript(t, "SELECT k FROM t WHERE k::oid < 't'::regclass")
 	e.Steps[len(e.Steps)-1].Got.Rows = nil
 	wantMismatches(t, builtIn(), e, 0)
+
+	// Which of the two errors comes first depends on the size of batches.
+	e = recordScript(t, "CREATE VIEW w AS SELECT k FROM t WHERE k > 0 WITH CHECK OPTION", "INSERT INTO w VALUES (1), (-1)")
+	for _, code := range []string{"23505", "44000"} {
+		e.Steps[len(e.Steps)-1].Got.Code = code
+		wantMismatches(t, builtIn(), e, 0)
+	}
 
 	e = recordScript(t, "SET dialect = cockroachdb", "CREATE TABLE u AS SELECT 1 AS a, 917273328291086337 AS id", "SELECT @1, @2 FROM u")
 	row := e.Steps[len(e.Steps)-1].Got.Rows[0]
