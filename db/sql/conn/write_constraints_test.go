@@ -64,3 +64,11 @@ func TestConflictOnHiddenKeyOfPartitions(t *testing.T) {
 	s.run("INSERT INTO t VALUES (1) ON CONFLICT (rowid) DO NOTHING")
 	s.expect("SELECT a FROM t", "a\n  1\n")
 }
+
+// The third index finds all conflicts of the first, but the first still decides before the second.
+func TestOldestArbiterDecidesAlthoughLaterOneCoversIt(t *testing.T) {
+	s := openSession(t, sqltest.New(t, 1), 0)
+	s.run(`CREATE TABLE t (a INT, b INT); CREATE UNIQUE INDEX ON t (a) WHERE b > 0; CREATE UNIQUE INDEX ON t (a) WHERE b < 11;
+		CREATE UNIQUE INDEX ON t (a) NULLS NOT DISTINCT WHERE b > 0; INSERT INTO t VALUES (1, -1), (1, 12)`)
+	s.expect("INSERT INTO t VALUES (1, 5) ON CONFLICT (a) WHERE b > 1 AND b < 11 DO UPDATE SET b = t.b RETURNING b", "b\n  12\n")
+}
