@@ -238,8 +238,7 @@ func (m *mutator) ignoreConflicts(oc *tree.OnConflict) {
 		if a.exclusion != nil {
 			m.spec.ExclusionArbiters = append(m.spec.ExclusionArbiters, a.exclusion)
 		}
-		table := m.read(false)
-		m.dropConflicting(table, m.matching(a))
+		m.dropConflicting(a)
 	}
 	m.old = nil
 	// A row loop passes its body one batch at a time, which most does not show.

@@ -19,15 +19,13 @@ func (m *mutator) findRow(arbiters []arbiter, command string) {
 		}
 	}
 	if len(arbiters) == 1 {
-		table := m.read(true)
-		m.rel = b.joinDuplicates(plan.Left, m.rel, table, m.matching(arbiters[0]))
+		m.joinOld(true, func() memo.Conds { return m.matching(arbiters[0]) })
 	} else {
 		key := m.firstConflict(arbiters)
 		if several { // different arbiters may lead two new rows to one old row
 			m.refuseRepeated(m.keepApart(memo.SetOf(key...), &scalar.IsNull{X: b.m.Var(key[0])}), command)
 		}
-		table := m.read(true)
-		m.rel = b.joinDuplicates(plan.Left, m.rel, table, b.f.Conds(b.equal(key, m.oldKey())...))
+		m.joinOld(true, func() memo.Conds { return b.f.Conds(b.equal(key, m.oldKey())...) })
 		if m.spec.RowLocks {
 			m.retryIfDeleted(key[0])
 		}
@@ -38,14 +36,38 @@ func (m *mutator) findRow(arbiters []arbiter, command string) {
 	}
 }
 
+// joinOld joins each new row with the existing row that satisfies on, or with NULLs, and sets m.old
+// to its columns. It calls on once m.old is set.
+func (m *mutator) joinOld(lock bool, on func() memo.Conds) {
+	b := m.b
+	table, virtual := m.readStored(lock)
+	notNull := table.Props().NotNull.List()
+	if len(virtual) == 0 || len(notNull) == 0 {
+		m.rel = b.joinDuplicates(plan.Left, m.rel, b.projectComputed(table, virtual), on())
+		return
+	}
+	// A lookup join needs a scan as its right side, so the virtual columns are computed after the join.
+	// They must be NULL if it found no row, which only a stored NOT NULL column can tell.
+	expressions := map[scalar.Col]scalar.Expr{}
+	for _, it := range virtual {
+		expressions[it.Col] = it.X
+	}
+	found := &scalar.IsNull{X: b.m.Var(notNull[0]), Not: true}
+	for i, it := range virtual {
+		expressions[it.Col] = b.f.Replace(it.X, expressions) // it may use another virtual column
+		virtual[i].X = nullUnless(found, expressions[it.Col])
+	}
+	m.rel = b.joinDuplicates(plan.Left, m.rel, table, b.f.ReplaceConds(on(), expressions))
+	m.project(virtual)
+}
+
 // firstConflict returns columns with the primary key of the row that a new row conflicts with, or
 // with NULLs. Each arbiter may have another such row, and as in PostgreSQL the first one counts.
 func (m *mutator) firstConflict(arbiters []arbiter) []scalar.Col {
 	b := m.b
 	candidates := make([][]scalar.Expr, len(m.t.Primary().Columns))
 	for _, a := range arbiters {
-		table := m.read(false)
-		m.rel = b.joinDuplicates(plan.Left, m.rel, table, m.matching(a))
+		m.joinOld(false, func() memo.Conds { return m.matching(a) })
 		for i, c := range m.oldKey() {
 			candidates[i] = append(candidates[i], b.m.Var(c))
 		}
@@ -99,8 +121,7 @@ func (m *mutator) conflictKeys(a arbiter) memo.ColSet {
 		}
 	}
 	if a.pred != "" {
-		indexed := b.stored(inPredicate, a.pred, m.row(m.spec.Insert), types.BoolType)
-		nulls = append(nulls, &scalar.Compare{Op: scalar.IsDistinctFrom, Left: indexed, Right: memo.True()})
+		nulls = append(nulls, &scalar.Compare{Op: scalar.IsDistinctFrom, Left: m.newRowPredicate(a), Right: memo.True()})
 	}
 	switch len(nulls) {
 	case 0:
@@ -132,14 +153,23 @@ func (m *mutator) matching(a arbiter) memo.Conds {
 			on = append(on, b.operator(0, a.exclusion.Index.Named()[i].Operator, b.m.Var(c), b.m.Var(m.oldCol(a.cols[i]))))
 			continue
 		}
-		op := scalar.EQ
+		same := &scalar.Compare{Op: scalar.EQ, Left: b.m.Var(c), Right: b.m.Var(m.oldCol(a.cols[i]))}
 		if a.nullsNotDistinct && !m.t.Column(a.cols[i]).NotNull {
-			op = scalar.IsNotDistinctFrom
+			same.Op = scalar.IsNotDistinctFrom
+		} else if a.pred != "" && i == 0 {
+			// A row outside the index gets a NULL key, so that its lookup waits for no writer of that key.
+			// NULLS NOT DISTINCT needs no such key, because only = leads to a lookup.
+			same.Left = nullUnless(m.newRowPredicate(a), same.Left)
 		}
-		on = append(on, &scalar.Compare{Op: op, Left: b.m.Var(c), Right: b.m.Var(m.oldCol(a.cols[i]))})
+		on = append(on, same)
 	}
 	if a.pred != "" {
-		on = append(on, b.stored(inPredicate, a.pred, m.oldByName(), types.BoolType), b.stored(inPredicate, a.pred, m.row(m.spec.Insert), types.BoolType))
+		on = append(on, b.stored(inPredicate, a.pred, m.oldByName(), types.BoolType), m.newRowPredicate(a))
 	}
 	return b.f.Conds(on...)
+}
+
+// newRowPredicate returns the predicate of a partial arbiter for the new row.
+func (m *mutator) newRowPredicate(a arbiter) scalar.Expr {
+	return m.b.stored(inPredicate, a.pred, m.row(m.spec.Insert), types.BoolType)
 }

@@ -1,6 +1,8 @@
 package build
 
 import (
+	"slices"
+
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/memo"
@@ -87,15 +89,22 @@ func (b *Builder) rangeConstructor(p *place, e *tree.Func) scalar.Expr {
 	return b.settle(x)
 }
 
-// meansBuiltin reports whether a call means a built-in function. c is the routine that fits it, or nil.
+// meansBuiltin reports whether a call means a built-in function rather than c, which is the routine
+// that fits it best, or nil.
 func (b *Builder) meansBuiltin(qualified []string, site *callSite, c *candidate) bool {
 	name := qualified[len(qualified)-1]
 	if !builtins.YieldsToRoutine(name) {
 		return len(qualified) == 1 && IsBuiltin(name) && b.prefersBuiltin(name, site, c)
 	}
-	_, _, _, err := builtins.ResolveFunction(name, typesOf(site.args))
+	args := typesOf(site.args)
+	_, params, _, err := builtins.ResolveFunction(name, args)
 	if err != nil {
-		_, _, err = builtins.ResolveSet(name, typesOf(site.args))
+		_, params, err = builtins.ResolveSet(name, args)
 	}
-	return c == nil && err == nil
+	if err != nil || c == nil {
+		return err == nil
+	}
+	// An argument of an extension's type shows that the extension is installed, so the better match wins.
+	installed := slices.ContainsFunc(args, func(t *types.Type) bool { return t.Extension() != "" })
+	return installed && slices.EqualFunc(params, args, builtins.SameType) && !slices.EqualFunc(c.params, args, builtins.SameType)
 }

@@ -293,15 +293,19 @@ func (b *Builder) stored(where string, text string, cols []column, want *types.T
 	return b.f.Expr(x)
 }
 
-// virtualColumns computes the columns that are not stored.
+// virtualColumns computes the columns of q that t does not store.
 func (b *Builder) virtualColumns(in memo.Rel, t *catalog.Table, q *query) memo.Rel {
-	var items []memo.Item
+	return b.projectComputed(in, b.virtualItems(t, q))
+}
+
+// virtualItems returns the expressions of the columns of q that t does not store.
+func (b *Builder) virtualItems(t *catalog.Table, q *query) (items []memo.Item) {
 	for _, c := range q.cols {
 		if col := t.Column(b.m.Col(c.id).Column); col.Virtual {
 			items = append(items, memo.Item{Col: c.id, X: b.stored(inComputed, col.Computed, q.cols, col.Type)})
 		}
 	}
-	return b.projectComputed(in, items)
+	return items
 }
 
 // hints reads t@index and t@{...}.

@@ -202,16 +202,17 @@ func (b *Builder) joinDuplicates(kind plan.JoinKind, rows, table memo.Rel, on me
 	return b.f.Add(join)
 }
 
-// dropConflicting removes the new rows that match a row of table. With row locks it first waits for
-// the transactions that are changing those, and then matches their newest versions.
-func (m *mutator) dropConflicting(table memo.Rel, on memo.Conds) {
+// dropConflicting removes the new rows that conflict in an arbiter. With row locks it first waits for
+// the transactions that are changing the existing rows, and then matches their newest versions.
+func (m *mutator) dropConflicting(a arbiter) {
 	b, cols := m.b, m.rel.Props().Out
-	if m.lock == nil {
-		m.rel = b.f.Join(plan.Anti, m.rel, table, on)
+	if !m.spec.RowLocks {
+		table := m.read(false)
+		m.rel = b.f.Join(plan.Anti, m.rel, table, m.matching(a))
 		return
 	}
-	absent := &scalar.IsNull{X: b.m.Var(m.lock.Targets[0].Key[0])}
-	m.rel = b.joinDuplicates(plan.Left, m.rel, table, recheck(m.lock, on))
+	m.joinOld(false, func() memo.Conds { return recheck(m.lock, m.matching(a)) })
+	absent := &scalar.IsNull{X: b.m.Var(m.oldKey()[0])}
 	m.lockOld()
 	m.rel = b.f.Project(b.f.Select(m.rel, b.f.Conds(absent)), cols, nil)
 }

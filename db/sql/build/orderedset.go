@@ -53,7 +53,12 @@ func onlyIf(filter, x scalar.Expr) scalar.Expr {
 	if filter == nil || memo.AsVar(x) != 0 || memo.NewCond(filter).Vol {
 		return x
 	}
-	return &scalar.Case{Whens: []scalar.When{{Cond: filter, Then: x}}, Typ: x.Type()}
+	return nullUnless(filter, x)
+}
+
+// nullUnless returns an expression that is x if cond is true, and otherwise NULL.
+func nullUnless(cond, x scalar.Expr) scalar.Expr {
+	return &scalar.Case{Whens: []scalar.When{{Cond: cond, Then: x}}, Typ: x.Type()}
 }
 
 // isHypothetical reports whether a window function also serves as an aggregate with WITHIN GROUP.

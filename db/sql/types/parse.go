@@ -139,6 +139,7 @@ func parseBool(s string) (Datum, error) {
 }
 
 // parseInt parses a decimal integer. As in PostgreSQL, an xid8 with a leading zero is octal or hexadecimal.
+// A negative xid8 is refused: PostgreSQL wraps it around to a value that an Int cannot hold.
 func parseInt(s string, t *Type) (Datum, error) {
 	in := strings.TrimSpace(s)
 	if t.OID == OIDXID8 && strings.HasPrefix(in, "0") {
@@ -154,6 +155,8 @@ func parseInt(s string, t *Type) (Datum, error) {
 		return nil, outOfRange(s, t)
 	case rest != "" || in == "":
 		return nil, invalidText(t.String(), s)
+	case t.OID == OIDXID8 && n < 0:
+		return nil, outOfRange(s, t)
 	}
 	return Int(n), nil
 }

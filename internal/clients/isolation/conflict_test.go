@@ -63,3 +63,29 @@ func TestDoUpdateWithTwoArbiters(t *testing.T) {
 		}
 	}
 }
+
+// ON CONFLICT waits for an uncommitted entry of a partial index only if its own row belongs in the index.
+func TestConflictInPartialIndex(t *testing.T) {
+	soak.Slow(t)
+	p := pair{newSimulated(t, 1), newReference(t)}
+	testConflictInPartialIndex(t, p, "(a) WHERE b > 0")
+	testConflictInPartialIndex(t, p, "(abs(a)) WHERE b > 0")
+}
+
+func testConflictInPartialIndex(t *testing.T, p pair, index string) {
+	schema := "DROP TABLE IF EXISTS z; CREATE TABLE z (k int4 PRIMARY KEY, a int4, b int4, n int4); CREATE UNIQUE INDEX ON z " + index
+	p.ours.control(schema)
+	p.theirs.control(schema)
+	for _, change := range []string{"INSERT INTO z VALUES (2, 2, 1, 0)", "UPDATE z SET a = 2", "UPDATE z SET b = 0", "DELETE FROM z"} {
+		for _, values := range []string{"(9, 1, 1, 0)", "(9, 1, 0, 0)", "(9, 2, 1, 0)", "(9, 2, 0, 0)"} {
+			for _, action := range []string{"DO NOTHING", index + " DO UPDATE SET n = z.n + 1"} {
+				c := p.run(t, script{"DELETE FROM z; INSERT INTO z VALUES (1, 1, 1, 0)", "SELECT * FROM z ORDER BY k", []step{
+					{0, "BEGIN"}, {0, change}, {1, "INSERT INTO z VALUES " + values + " ON CONFLICT " + action}, {0, "COMMIT"},
+				}})
+				if c.verdict != agree {
+					t.Errorf("%s:\n%s", c.verdict, c)
+				}
+			}
+		}
+	}
+}

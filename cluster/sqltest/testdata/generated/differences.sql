@@ -99,3 +99,33 @@ INSERT INTO spread VALUES (4, 2, 5) ON CONFLICT DO NOTHING
 -- Only a composite value can be expanded.
 SELECT ROW((k).*) FROM spread
   => error 42809
+-- Joins look a key up in a unique index, and then test the columns that only the row has.
+CREATE TABLE accounts (k int4 PRIMARY KEY, email text, deleted bool, n int4); CREATE UNIQUE INDEX ON accounts (email) WHERE NOT deleted
+INSERT INTO accounts SELECT i, 'e' || i / 2, i % 2 = 0, i FROM generate_series(1, 600) i; ANALYZE accounts
+SELECT x, k FROM (VALUES ('e1'), ('e2'), ('none'), (NULL)) v (x) LEFT JOIN accounts ON email = x AND NOT deleted AND n > 3 ORDER BY 1
+  => x|k: e1|NULL; e2|5; none|NULL; NULL|NULL
+SELECT x FROM (VALUES ('e1', 3), ('e2', 3), ('none', 3)) v (x, y) WHERE EXISTS (SELECT FROM accounts WHERE email = x AND NOT deleted AND n > y)
+  => x: e2
+SELECT x FROM (VALUES ('e1', 3), ('e2', 3), ('none', 3)) v (x, y) WHERE NOT EXISTS (SELECT FROM accounts WHERE email = x AND NOT deleted AND n > y) ORDER BY 1
+  => x: e1; none
+INSERT INTO accounts VALUES (701, 'e1', false, 0), (702, 'e2', true, 0), (703, 'new', false, 0) ON CONFLICT (email) WHERE NOT deleted DO UPDATE SET n = -1 RETURNING k, n
+  => k|n: 3|-1; 702|0; 703|0
+-- The indexed expression of a missing row is not computed from NULLs.
+CREATE TABLE handles (k int4 PRIMARY KEY, name text, n int4); CREATE UNIQUE INDEX ON handles (lower(name)); CREATE INDEX ON handles ((1 / coalesce(n, 0)))
+INSERT INTO handles SELECT i, 'N' || i, i FROM generate_series(1, 600) i; ANALYZE handles
+INSERT INTO handles VALUES (701, 'n1', 1), (702, 'new', 1) ON CONFLICT (lower(name)) DO UPDATE SET name = 'changed', n = -1 RETURNING *
+  => k|name|n: 1|changed|-1; 702|new|1
+INSERT INTO handles VALUES (2, 'n1', 1), (703, 'other', 1) ON CONFLICT (k) DO UPDATE SET name = 'N1', n = 1 RETURNING k
+  => k: 2; 703
+SELECT k FROM handles WHERE lower(name) IN ('n1', 'n2', 'changed') ORDER BY 1
+  => k: 1; 2
+-- A function of an extension that has exactly the types of the arguments wins against a polymorphic routine.
+CREATE EXTENSION IF NOT EXISTS ltree; CREATE FUNCTION nlevel(anycompatible) RETURNS int4 LANGUAGE sql AS 'SELECT 7'
+SELECT nlevel('a'::text), nlevel('a.b'::ltree)
+  => nlevel|nlevel: 7|2
+-- ON CONFLICT does not compute the generated columns of an update that does not happen.
+CREATE TABLE shares (k int4 PRIMARY KEY, n int4, share int4 GENERATED ALWAYS AS (100 / coalesce(n, 0)) STORED, note text)
+INSERT INTO shares (k, n) VALUES (1, 4) ON CONFLICT (k) DO UPDATE SET note = 'again' RETURNING *
+  => k|n|share|note: 1|4|25|NULL
+INSERT INTO shares (k, n) VALUES (1, 5), (2, 5) ON CONFLICT (k) DO UPDATE SET n = shares.n * 2 RETURNING *
+  => k|n|share|note: 1|8|12|NULL; 2|5|20|NULL
