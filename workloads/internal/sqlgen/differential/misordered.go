@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 
+	"simulacrum/db/sql/tree"
 	"simulacrum/workloads/internal/sqlgen/corpus"
 	"simulacrum/workloads/internal/wire"
 )
@@ -43,14 +44,19 @@ type comparer string
 
 const (
 	inStatement  comparer = "statement"
+	inView       comparer = "view"
 	inDefinition comparer = "definition"
 )
 
-// comparesMisordered reports whether the statement, or a related definition, compares such a column.
-// An earlier write that has selected other rows has already ended the replay.
+// comparesMisordered reports whether the statement, a view that it names, or a related definition
+// compares such a column. An earlier write that has selected other rows has already ended the replay.
 func (d *Difference) comparesMisordered(where comparer) bool {
 	if where == inStatement {
 		return d.misordered.areComparedBy(d.Statement)
 	}
-	return where == inDefinition && slices.ContainsFunc(d.Related, func(s *corpus.Statement) bool { return !s.IsDML() && d.misordered.areComparedBy(s) })
+	return slices.ContainsFunc(d.Related, func(s *corpus.Statement) bool {
+		_, isView := s.Tree.(*tree.CreateView)
+		applies := where == inDefinition && !s.IsDML() || where == inView && isView && d.Mentions(s.Defines())
+		return applies && d.misordered.areComparedBy(s)
+	})
 }

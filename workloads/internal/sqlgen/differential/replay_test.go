@@ -53,6 +53,16 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	wantMismatches(t, ref, recordScript(t, "CREATE VIEW w AS SELECT ROW(k, v) AS r FROM t"), 0)
 	wantMismatches(t, ref, recordScript(t, splitThatDeletes, "TABLE t"), 0)
 	wantMismatches(t, ref, recordScript(t, "SELECT format_type(2283, 2)"), 0)
+	wantMismatches(t, ref, recordScript(t, "SELECT substring(v, p, e) FROM (VALUES (NULL, '%', 'ab'), ('a', '%', '#')) AS args (v, p, e)"), 0)
+	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u (k int4, g int4 GENERATED ALWAYS AS (k) STORED)", "INSERT INTO u VALUES (1)",
+		"CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'",
+		"CREATE TRIGGER a BEFORE UPDATE ON u FOR EACH ROW EXECUTE FUNCTION pass()",
+		"CREATE TRIGGER z BEFORE UPDATE ON u FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()", "UPDATE u SET k = k"), 0)
+	wantMismatches(t, ref, recordScript(t, "CREATE TYPE size AS ENUM ('s')", "CREATE FUNCTION width(size) RETURNS int8 RETURN 1",
+		"CREATE CAST (size AS int4) WITH FUNCTION width(size)"), 0)
+	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u (q tsquery)", "INSERT INTO u VALUES ('cat:*A'::tsquery)", "SELECT * FROM u WHERE q = '''cat'''"), 0)
+	wantMismatches(t, ref, recordScript(t, "CREATE INDEX ON t ((10 / k)) WHERE k > 0", "INSERT INTO t VALUES (0, 'a')"), 0)
+	wantMismatches(t, ref, recordScript(t, "SELECT '-1'::xid8 > '1'"), 0)
 	// Only PostgreSQL accepts the second statement, and no rollback takes its effect back.
 	wantMismatches(t, ref, recordScript(t, "SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(VARIADIC 1)", "SELECT pg_advisory_unlock(1)"), 0)
 	// PostgreSQL runs the view's subquery for a condition, although the table is empty.
@@ -106,6 +116,12 @@ func TestMisorderedColumns(t *testing.T) {
 
 	wantMismatches(t, ref, recordScript(t, append(setup, "ALTER TABLE t ADD CHECK (x < 9) NOT VALID", "UPDATE t SET v = 'b'")...), 0)
 
+	const view = "CREATE VIEW w AS SELECT * FROM t WHERE x > 1"
+	wantMismatches(t, ref, recordScript(t, append(setup, view, "UPDATE w SET v = 'b'")...), 0)
+	besideView := recordScript(t, append(setup, view, "UPDATE t SET v = 'b'")...)
+	besideView.Steps[len(besideView.Steps)-1].Got.Tag = "UPDATE 1"
+	wantMismatches(t, ref, besideView, 1)
+
 	e := recordScript(t, append(setup, "DELETE FROM t WHERE x > 1 AND k = 9", "UPDATE t SET v = 'b' WHERE k < 2")...)
 	e.Steps[len(e.Steps)-1].Got.Code = "23505"
 	wantMismatches(t, ref, e, 1)
@@ -131,6 +147,9 @@ func testWrongResponses(t *testing.T, ref *differential.Reference) {
 		{"order", []string{"TABLE t ORDER BY k"}, func(r *wire.Response) { slices.Reverse(r.Rows) }},
 		{"count", []string{"DELETE FROM t"}, func(r *wire.Response) { r.Tag = "DELETE 1" }},
 		{"missed constraint", []string{"BEGIN", "UPDATE t SET k = 1 WHERE k = 2"}, succeed},
+		{"one row affected twice", []string{"INSERT INTO t VALUES (1, 'b') ON CONFLICT (k) DO UPDATE SET v = 'b'"}, func(r *wire.Response) {
+			r.Code, r.Message = "21000", "ON CONFLICT DO UPDATE command cannot affect row a second time"
+		}},
 		{"missed overflow", []string{"UPDATE t SET k = k + 2147483647"}, succeed},
 		{"missed error of a view", []string{"CREATE VIEW w AS SELECT (SELECT k FROM t)", "TABLE w"}, succeed},
 		{"missed privilege", []string{"CREATE ROLE ann", "SET ROLE ann", "TABLE t"}, succeed},

@@ -20,7 +20,8 @@ DROP TYPE temper
 DROP TYPE temper CASCADE
 SELECT ROW(1)::pair, * FROM feeling
 
-SELECT lo_from_bytea(4711, 'abcdef'), lo_get(4711, 1, 3), lo_create(4712)
+SELECT lo_from_bytea(4711, 'abcdef'), lo_create(4712)
+SELECT lo_get(4711, 1, 3), lo_put(4712, 2, 'a')
 SELECT lo_create(4711)
 BEGIN
 SELECT lo_open(4711, 393216)
