@@ -47,7 +47,7 @@ func (m *mutator) joinOld(lock bool, on func() memo.Conds) {
 		return
 	}
 	// A lookup join needs a scan as its right side, so the virtual columns are computed after the join.
-	// They must be NULL if it found no row, which only a stored NOT NULL column can tell.
+	// They must be NULL if it found no row, and a stored NOT NULL column shows whether it did.
 	expressions := map[scalar.Col]scalar.Expr{}
 	for _, it := range virtual {
 		expressions[it.Col] = it.X

@@ -17,6 +17,7 @@ func (m *mutator) defaultsComputed(name string, x tree.Expr) bool {
 }
 
 // withoutComputedDefaults returns an INSERT without the computed columns for which all rows have DEFAULT.
+// Its rows may then be empty.
 func (m *mutator) withoutComputedDefaults(s *tree.Insert, outer *scope) *tree.Insert {
 	if s.Source == nil || !slices.ContainsFunc(m.cols, func(c *catalog.Column) bool { return c.Computed != "" && !c.Hidden }) {
 		return s
@@ -28,8 +29,9 @@ func (m *mutator) withoutComputedDefaults(s *tree.Insert, outer *scope) *tree.In
 	names := m.insertedNames(s, outer)
 	own, source, kept := *s, *s.Source, &tree.Values{Pos: values.Pos, Rows: make([][]tree.Expr, len(values.Rows))}
 	own.Columns, own.Source, source.Body = nil, &source, kept
-	if slices.ContainsFunc(values.Rows, func(row []tree.Expr) bool { return len(row) != len(names) }) {
-		return s
+	repeatsName := len(slices.Compact(slices.Sorted(slices.Values(names)))) < len(names)
+	if repeatsName || slices.ContainsFunc(values.Rows, func(row []tree.Expr) bool { return len(row) != len(names) }) {
+		return s // the caller reports the error
 	}
 	for i, name := range names {
 		if slices.ContainsFunc(values.Rows, func(row []tree.Expr) bool { return !m.defaultsComputed(name, row[i]) }) {
@@ -39,7 +41,7 @@ func (m *mutator) withoutComputedDefaults(s *tree.Insert, outer *scope) *tree.In
 			}
 		}
 	}
-	if own.Columns == nil || len(own.Columns) == len(names) {
+	if len(own.Columns) == len(names) || own.Columns == nil && !isPlainValues(s.Source) {
 		return s
 	}
 	return &own

@@ -129,3 +129,11 @@ INSERT INTO shares (k, n) VALUES (1, 4) ON CONFLICT (k) DO UPDATE SET note = 'ag
   => k|n|share|note: 1|4|25|NULL
 INSERT INTO shares (k, n) VALUES (1, 5), (2, 5) ON CONFLICT (k) DO UPDATE SET n = shares.n * 2 RETURNING *
   => k|n|share|note: 1|8|12|NULL; 2|5|20|NULL
+-- A row may consist of defaults for generated columns alone.
+CREATE TABLE doubles (k int4 DEFAULT 3, twice int4 GENERATED ALWAYS AS (k * 2) STORED); CREATE VIEW only_twice AS SELECT twice FROM doubles
+INSERT INTO doubles (twice) VALUES (DEFAULT), (DEFAULT) RETURNING *
+  => k|twice: 3|6; 3|6
+INSERT INTO only_twice VALUES (DEFAULT) ON CONFLICT DO NOTHING RETURNING *
+  => twice: 6
+INSERT INTO doubles (twice, twice) VALUES (DEFAULT, DEFAULT)
+  != error 55000
