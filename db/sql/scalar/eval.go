@@ -326,7 +326,8 @@ func castDatum(c *Context, d types.Datum, e *Cast) (types.Datum, error) {
 	return convertDatum(c, d, e)
 }
 
-// convertDatum converts one value. It asks the catalog for the names of regclass and similar types.
+// convertDatum converts one value. For regclass and similar types it checks the range of an integer,
+// and asks the catalog for the name.
 func convertDatum(c *Context, d types.Datum, e *Cast) (types.Datum, error) {
 	if e.Typ.OID == types.OIDRegType {
 		r, err := types.Cast(d, e.X.Type(), e.Typ, c.Format(), e.Kind)
@@ -338,6 +339,11 @@ func convertDatum(c *Context, d types.Datum, e *Cast) (types.Datum, error) {
 		}
 	}
 	if e.Typ.Family == types.OIDFamily && e.Typ.OID != types.OIDOID && c != nil && c.Session != nil {
+		if _, ok := d.(types.Int); ok { // the catalog does not know the integer's type, which decides its range
+			if _, err := types.Cast(d, e.X.Type(), e.Typ, c.Format(), e.Kind); err != nil {
+				return nil, err
+			}
+		}
 		if s, ok := d.(types.String); ok && !numeric(string(s)) || !ok && d.Family() != types.StringFamily {
 			return c.Session.Catalog("cast_"+e.Typ.Internal(), []types.Datum{d})
 		}

@@ -137,3 +137,19 @@ INSERT INTO only_twice VALUES (DEFAULT) ON CONFLICT DO NOTHING RETURNING *
   => twice: 6
 INSERT INTO doubles (twice, twice) VALUES (DEFAULT, DEFAULT)
   != error 55000
+-- Only a negative integer of 32 bits wraps around as an OID, also for the types that show names.
+CREATE TABLE ids (k int8); INSERT INTO ids VALUES (-5)
+SELECT k::regclass FROM ids
+  => error 22003
+SELECT k::regtype FROM ids
+  => error 22003
+SELECT k::regproc FROM ids
+  => error 22003
+SELECT ARRAY[k]::regclass[] FROM ids
+  => error 22003
+SELECT ARRAY[k]::oid[] FROM ids
+  => error 22003
+SELECT (k + 5000000000)::regrole FROM ids
+  => error 22003
+SELECT k::int4::regclass, k::int4::regtype FROM ids
+  => k|k: 4294967291|4294967291
