@@ -101,8 +101,8 @@ func (b *Builder) meansBuiltin(qualified []string, site *callSite, c *candidate)
 	if err != nil {
 		_, params, err = builtins.ResolveSet(name, args)
 	}
-	if err != nil || c == nil {
-		return err == nil
+	if err != nil || c == nil || len(qualified) > 1 {
+		return err == nil && c == nil
 	}
 	// An argument of an extension's type shows that the extension is installed, so the better match wins.
 	installed := slices.ContainsFunc(args, func(t *types.Type) bool { return t.Extension() != "" })

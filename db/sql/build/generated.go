@@ -17,7 +17,7 @@ func (m *mutator) defaultsComputed(name string, x tree.Expr) bool {
 }
 
 // withoutComputedDefaults returns an INSERT without the computed columns for which all rows have DEFAULT.
-// Its rows may then be empty.
+// The rows may then have no values.
 func (m *mutator) withoutComputedDefaults(s *tree.Insert, outer *scope) *tree.Insert {
 	if s.Source == nil || !slices.ContainsFunc(m.cols, func(c *catalog.Column) bool { return c.Computed != "" && !c.Hidden }) {
 		return s

@@ -156,8 +156,8 @@ func (m *mutator) set(list []*tree.Assignment, s *scope) []scalar.Col {
 	return now
 }
 
-// onlyOnConflict guards an assignment of ON CONFLICT DO UPDATE. Rows without a conflict pass through
-// the same projection, and must get neither its errors nor its side effects.
+// onlyOnConflict guards an assignment or a computed column in the update of an upsert. Rows without
+// a conflict pass through the same projection, and must get neither its errors nor its side effects.
 func (m *mutator) onlyOnConflict(x scalar.Expr) scalar.Expr {
 	switch x.(type) {
 	case *scalar.Var, *scalar.Const:
