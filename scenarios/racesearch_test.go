@@ -193,3 +193,17 @@ topology = { ranges = 1, region = [{ name = "us-east", zones = ["a", "b", "c"], 
 		t.Errorf("%s: %v", got, res.Verdicts)
 	}
 }
+
+// The faults end before the setup does, so only holds in overtime can meet another connection.
+func TestRaceSearchAfterLongSetup(t *testing.T) {
+	soak.Slow(t)
+	const script = "BEGIN;\nSELECT n FROM t WHERE id = 0 \\gset\nUPDATE t SET n = n + 1 WHERE id = 0;\nCOMMIT;\n\\sleep 300 ms\n"
+	text := fmt.Sprintf(raceScenario, "isolation = 'read-committed'\n[races]\nsearch = true\n", script)
+	s, err := Parse(strings.NewReplacer(`to = "8s"`, `to = "1s"`, "schedule = ", "# ").Replace(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, report := runForReport(t, s); report != "" {
+		t.Error(report)
+	}
+}

@@ -72,16 +72,19 @@ func recovered(h *history.History, universe []string, healed, now int64) bool {
 // overtimeStep is how long clients work between two looks at the workload's quota.
 const overtimeStep = 2 * time.Second
 
-// overtime lets the clients work beyond the scenario's duration while the checks would be vacuous.
-// It ends when they have reported no progress for the settling time. All faults have healed by then,
-// so a run that is still vacuous points to a database or a scenario that is stuck.
+// overtime lets the clients work beyond the scenario's duration while the checks, or the search for
+// races, would be vacuous. It ends when they have reported no progress for the settling time. All faults
+// have healed by then, so a run that is still vacuous points to a database or a scenario that is stuck.
 func (x *run) overtime() {
 	q, ok := x.workload.(driver.Quota)
 	if !ok {
 		return
 	}
+	x.races.SetOvertime(true)
+	defer x.races.SetOvertime(false)
+	belowQuota := func() bool { return q.BelowQuota(x.life.Recorder.History()) || x.races.BelowQuota() }
 	x.progressAt = x.sim.Now()
-	for x.sim.Now() < x.progressAt.Add(x.Settle) && !x.sim.Halted() && !x.life.Cut && q.BelowQuota(x.life.Recorder.History()) {
+	for x.sim.Now() < x.progressAt.Add(x.Settle) && !x.sim.Halted() && !x.life.Cut && belowQuota() {
 		x.life.Advance(x.sim.Now().Add(overtimeStep))
 	}
 }

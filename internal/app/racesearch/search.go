@@ -2,6 +2,7 @@ package racesearch
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"simulacrum/db/sql/conn"
@@ -40,6 +41,7 @@ type Search struct {
 	scheduler *race.Scheduler // nil while connections are not held
 	filter    outside.Filter
 	onHeld    func(since sim.Time) // may be nil
+	overtime  bool                 // see SetOvertime
 
 	schedulers []*race.Scheduler // all that were started
 	patterns   []*race.Pattern
@@ -75,6 +77,24 @@ func (s *Search) Hold(f outside.FaultSpec, onHeld func(since sim.Time)) {
 // StopHolding lets all connections pass from now on.
 func (s *Search) StopHolding() { s.scheduler = nil }
 
+// SetOvertime sets whether the clients are working beyond the run's duration. Holds then continue
+// while BelowQuota is true, although the faults have healed. s may be nil.
+func (s *Search) SetOvertime(on bool) {
+	if s != nil {
+		s.overtime = on
+	}
+}
+
+// BelowQuota reports whether the search would be vacuous if it ended now, for example because the
+// setup has outlasted the faults. It is false if holds are longer than by default: without faults,
+// those could look like a lack of progress.
+func (s *Search) BelowQuota() bool {
+	if !s.Active() || !s.config.Search || time.Duration(s.config.Hold) > outside.DefaultHold {
+		return false
+	}
+	return !slices.ContainsFunc(s.places(), func(p *race.PlaceResult) bool { return p.Contended > 0 })
+}
+
 // Holding reports whether there is a search, and it is holding a connection.
 func (s *Search) Holding() bool { return s != nil && s.scheduler.Delaying() }
 
@@ -98,7 +118,7 @@ func (s *Search) BeforeResponse(t race.Task, c *race.Connection, r race.Response
 	return s.arrive(t, c.StartResponse(r))
 }
 
-// arrive holds a connection if it is its turn. No hold begins after faults have healed.
+// arrive holds a connection if it is its turn. After faults have healed, a hold begins only in overtime.
 func (s *Search) arrive(t race.Task, a race.Arrival) error {
 	if a.Statement == "" {
 		return nil
@@ -107,7 +127,8 @@ func (s *Search) arrive(t race.Task, a race.Arrival) error {
 		s.OnPlace(outside.HoldSpec{Limit: time.Duration(s.config.Hold), Statement: a.Statement, Commit: a.Commit, Response: a.Response}, a)
 	}
 	arrived := s.db.Now()
-	if s.scheduler == nil || s.db.Healed() || !s.scheduler.Watches(a) || !outside.Selects(s.filter, a.Transaction()) {
+	over := s.db.Healed() && !(s.overtime && s.BelowQuota())
+	if s.scheduler == nil || over || !s.scheduler.Watches(a) || !outside.Selects(s.filter, a.Transaction()) {
 		return nil
 	}
 	// Another fault may replace the callback while the connection waits.
