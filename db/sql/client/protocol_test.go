@@ -14,6 +14,9 @@ import (
 	"simulacrum/sim/env"
 )
 
+// wideOffsets returns times whose text and binary formats are no valid input.
+const wideOffsets = "SELECT '10:00 UTC+20'::TIMETZ, ARRAY['10:00:01.5 UTC-16:30', '09:00+01']::TIMETZ[]"
+
 // dialogue returns what a client sees of some requests.
 func dialogue(t *testing.T, p client.Protocol) (log []string) {
 	w, done := sqltest.With(t, 1, map[string]int64{client.ProtocolKnob: int64(p), "sql.wire.flush.bytes": 16}), false
@@ -35,6 +38,7 @@ func dialogue(t *testing.T, p client.Protocol) (log []string) {
 		for _, sql := range []string{
 			"CREATE TYPE e AS ENUM ('a'); CREATE TABLE t (k INT PRIMARY KEY, b BYTES, d DECIMAL, e e)", "BEGIN", "INSERT INTO t VALUES (1, '', 1e3, 'a'), (2, NULL, 1.50, NULL)",
 			"COMMIT", "BEGIN ISOLATION LEVEL READ COMMITTED", "SELECT *, (k, e), ARRAY[d], '1 day'::INTERVAL, B'01' FROM t", "SELECT 1 / 0", "SELECT 1", "ROLLBACK", "",
+			wideOffsets,
 		} {
 			note(func(r *client.Result) error { return c.Query(task, sql, r) })
 		}
@@ -44,6 +48,8 @@ func dialogue(t *testing.T, p client.Protocol) (log []string) {
 		note(func(r *client.Result) error {
 			return c.Run(task, "p", r, types.Bytes("\x00\xff"), nil, types.NewArray(types.IntType, []types.Datum{types.Int(2)}))
 		})
+		log = append(log, fmt.Sprint(c.Prepare(task, "wide", wideOffsets)))
+		note(func(r *client.Result) error { return c.Run(task, "wide", r) })
 		for _, sql := range []string{"COPY t FROM STDIN", "COPY t TO STDOUT", "SELECT 1"} {
 			log = append(log, fmt.Sprint(c.Query(task, sql, nil) == nil, c.Broken()))
 		}
