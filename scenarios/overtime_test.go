@@ -42,6 +42,23 @@ func TestOvertimeLastsWhileChecksPass(t *testing.T) {
 	}
 }
 
+// The checks of liveness would take an operation of many slow requests for an outage.
+func TestSlowRequestsAreSeparateOperations(t *testing.T) {
+	soak.Slow(t)
+	x := slowRun(t, "frontend", "500ms")
+	x.life.Advance(sim.Time(time.Minute))
+	var took []time.Duration
+	for _, op := range x.life.Recorder.History().Ops {
+		if op.Return != history.Never {
+			took = append(took, time.Duration(op.Return-op.Call))
+		}
+	}
+	slices.Sort(took)
+	if len(took) == 0 || took[len(took)/2] > 2*time.Second {
+		t.Errorf("operations took %v, want a median of at most 2s", took)
+	}
+}
+
 // unreachableQuota is a workload whose operations succeed without ever being enough.
 type unreachableQuota struct{ workloads.Workload }
 

@@ -2,6 +2,7 @@ package frontend
 
 import (
 	"fmt"
+	"time"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
@@ -27,6 +28,9 @@ const (
 	historyKey = "frontend"
 	// requestsPerOp is how many requests form one operation of the history.
 	requestsPerOp = 10
+	// maxOpAge ends an operation earlier. The checks of liveness take its duration for one wait, and
+	// with commit waits each request lasts about a second.
+	maxOpAge = 500 * time.Millisecond
 	// minChecked is the number of passed checks below which a run is vacuous.
 	minChecked = 300
 )
@@ -68,7 +72,7 @@ func (w *workload) runTrial(t env.Task, c *driver.Client, e exercise) {
 			reported = x.checked
 			c.ReportProgress()
 		}
-		if requests++; requests%requestsPerOp == 0 {
+		if requests++; requests%requestsPerOp == 0 || time.Duration(c.Now()-op.Call) > maxOpAge {
 			c.EndOpaque(op, history.OK, "", history.Timestamp{})
 			op = c.BeginOpaque(historyKey)
 		}
