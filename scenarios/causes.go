@@ -47,6 +47,7 @@ func (x *run) causes(r *Result) excuse.Run {
 		Expiration:      x.expirationWhileRunning(),
 		GCTTL:           time.Duration(x.Knob("gc.ttl", int64(4*time.Hour))),
 		Skewed:          r.Skewed,
+		LivenessExpiry:  time.Duration(x.Knob("liveness.expiry", int64(defaultExpiry))),
 		DescriptorLease: time.Duration(x.Knob("sql.lease", int64(30*time.Second))),
 	}
 }

@@ -83,6 +83,8 @@ type Run struct {
 	// requests may still fail.
 	Failover, Recovery time.Duration
 	DescriptorLease    time.Duration
+	// LivenessExpiry is how long a node's liveness record lasts after a heartbeat.
+	LivenessExpiry time.Duration
 	// Cleanup is how long background work, such as the release of locks, takes without faults.
 	Cleanup time.Duration
 	// Expiration is the age at which others may abort a running transaction, because the knobs make its
@@ -133,8 +135,10 @@ func (e *evidence) explainsRestart(c Claim) bool {
 		return slices.ContainsFunc(e.Events, func(v Event) bool { return v.ForcesRetries && v.touches(c, 0) })
 	case strings.Contains(c.Message, "transaction aborted") && c.lasted(e.Expiration):
 		return true
-	case strings.Contains(c.Message, "liveness"): // the node must reconnect before it can renew its record
-		after = e.Recovery
+	case strings.Contains(c.Message, "liveness"):
+		// The node must reconnect before it can renew its record. If a leader has contested its epoch
+		// during the fault, the epoch ends only when the record expires.
+		after = max(e.Recovery, e.Failover+e.LivenessExpiry)
 	case strings.Contains(c.Message, "older descriptors"): // a crashed node's lease must expire
 		after = e.Recovery + e.DescriptorLease
 	}

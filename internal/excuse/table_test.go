@@ -136,6 +136,8 @@ func TestClaimsNeedEvidence(t *testing.T) {
 		{Restart, "40001", all(readCommitted, message("could not serialize access due to concurrent update")),
 			list{event(Event{To: 1050, ForcesRetries: true})}, list{event(Event{To: 1050}), event(Event{To: 950, ForcesRetries: true})}},
 		{Restart, "40001", all(readCommitted, message("cannot renew its liveness record")), list{event(Event{To: 850})}, list{oldFault}},
+		{Restart, "40001", all(readCommitted, message("missed its liveness heartbeats"), oldFault),
+			list{func(x *trial) { x.run.LivenessExpiry = 200 }}, list{nothing}},
 		{Restart, "40001", all(readCommitted, message("older descriptors are still in use"), oldFault),
 			list{func(x *trial) { x.run.DescriptorLease = 100 }}, list{nothing}},
 		{Restart, "40001", all(readCommitted, message("transaction aborted")),
