@@ -26,7 +26,8 @@ import (
 // Races is the table [races], which configures the search for the races of an application.
 type Races struct {
 	// Search holds one connection at a time, at each place in turn, until the faults end. If no hold has
-	// met another connection by then, pgbench scripts run and are held for longer. It implies Strict.
+	// met another connection by then, and Hold is at most its default, pgbench scripts run and are held
+	// for longer. It implies Strict.
 	Search bool `toml:"search,omitempty"`
 	// Hold is the longest time for which a connection is held. Zero selects outside.DefaultHold.
 	Hold Duration `toml:"hold,omitzero"`
