@@ -90,7 +90,7 @@ func (b *Builder) rangeConstructor(p *place, e *tree.Func) scalar.Expr {
 }
 
 // meansBuiltin reports whether a call means a built-in function rather than c, which is the routine
-// that fits it best, or nil.
+// that fits it best, or nil. An extension's function wins only if it matches exactly and c does not.
 func (b *Builder) meansBuiltin(qualified []string, site *callSite, c *candidate) bool {
 	name := qualified[len(qualified)-1]
 	if !builtins.YieldsToRoutine(name) {
@@ -101,10 +101,19 @@ func (b *Builder) meansBuiltin(qualified []string, site *callSite, c *candidate)
 	if err != nil {
 		_, params, err = builtins.ResolveSet(name, args)
 	}
-	if err != nil || c == nil || len(qualified) > 1 {
-		return err == nil && c == nil
+	if err != nil || c == nil {
+		return err == nil
 	}
-	// An argument of an extension's type shows that the extension is installed, so the better match wins.
-	installed := slices.ContainsFunc(args, func(t *types.Type) bool { return t.Extension() != "" })
-	return installed && slices.EqualFunc(params, args, builtins.SameType) && !slices.EqualFunc(c.params, args, builtins.SameType)
+	competes := slices.ContainsFunc(args, func(t *types.Type) bool { return b.reachesExtensionOf(qualified, t) })
+	return competes && slices.EqualFunc(params, args, builtins.SameType) && !slices.EqualFunc(c.params, args, builtins.SameType)
+}
+
+// reachesExtensionOf reports whether a call by this name can mean a function of the extension that
+// defines the argument type t. A qualified call can only if it names the extension's schema.
+func (b *Builder) reachesExtensionOf(qualified []string, t *types.Type) bool {
+	if t.Extension() == "" || len(qualified) == 1 {
+		return t.Extension() != ""
+	}
+	cat, ok := b.cat.(extensionReader)
+	return ok && cat.HasExtension(qualified[len(qualified)-2], t.Extension())
 }
