@@ -194,16 +194,28 @@ topology = { ranges = 1, region = [{ name = "us-east", zones = ["a", "b", "c"], 
 	}
 }
 
-// The faults end before the setup does, so only holds in overtime can meet another connection.
+// The faults end before the setup does, so all holds are in overtime. They must not end with the
+// first place that meets another connection.
 func TestRaceSearchAfterLongSetup(t *testing.T) {
 	soak.Slow(t)
-	const script = "BEGIN;\nSELECT n FROM t WHERE id = 0 \\gset\nUPDATE t SET n = n + 1 WHERE id = 0;\nCOMMIT;\n\\sleep 300 ms\n"
+	const (
+		transaction = "BEGIN;\nSELECT %[1]s FROM t WHERE id = 0 \\gset\nUPDATE t SET %[1]s = %[1]s + 1 WHERE id = 0;\nCOMMIT;\n\\sleep 300 ms\n"
+		places      = 2
+	)
+	script := fmt.Sprintf(transaction, "n") + fmt.Sprintf(transaction, "other")
 	text := fmt.Sprintf(raceScenario, "isolation = 'read-committed'\n[races]\nsearch = true\n", script)
 	s, err := Parse(strings.NewReplacer(`to = "8s"`, `to = "1s"`, "schedule = ", "# ").Replace(text))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, report := runForReport(t, s); report != "" {
+	out, report := runForReport(t, s)
+	if report != "" {
 		t.Error(report)
+	}
+	i := slices.IndexFunc(out.Verdicts, func(v runs.Verdict) bool { return v.Check == "races" })
+	var holds int
+	_, counts, _ := strings.Cut(out.Verdicts[i].Summary, "; ")
+	if _, err := fmt.Sscanf(counts, "%d hold", &holds); err != nil || holds < 2*places {
+		t.Errorf("want at least two holds at each of %d places: %s", places, out.Verdicts[i].Summary)
 	}
 }

@@ -41,7 +41,7 @@ type Search struct {
 	scheduler *race.Scheduler // nil while connections are not held
 	filter    outside.Filter
 	onHeld    func(since sim.Time) // may be nil
-	overtime  bool                 // see SetOvertime
+	late      bool                 // overtime has begun before any hold met another connection
 
 	schedulers []*race.Scheduler // all that were started
 	patterns   []*race.Pattern
@@ -81,18 +81,27 @@ func (s *Search) StopHolding() { s.scheduler = nil }
 // while BelowQuota is true, although the faults have healed. s may be nil.
 func (s *Search) SetOvertime(on bool) {
 	if s != nil {
-		s.overtime = on
+		s.late = on && !s.metConnection()
 	}
 }
 
-// BelowQuota reports whether the search would be vacuous if it ended now, for example because the
-// setup has outlasted the faults. It is false if holds are longer than by default: without faults,
-// those could look like a lack of progress.
+// lateHolds is how often a search that takes place in overtime holds each place. After one hold it
+// would not yet know the places that follow in the same request.
+const lateHolds = 2
+
+// BelowQuota reports whether the search needs more overtime, for example because the setup has
+// outlasted the faults. It is false if holds are longer than by default: without faults, those could
+// look like a lack of progress.
 func (s *Search) BelowQuota() bool {
-	if !s.Active() || !s.config.Search || time.Duration(s.config.Hold) > outside.DefaultHold {
+	if !s.Active() || !s.late || !s.config.Search || time.Duration(s.config.Hold) > outside.DefaultHold {
 		return false
 	}
-	return !slices.ContainsFunc(s.places(), func(p *race.PlaceResult) bool { return p.Contended > 0 })
+	return !s.metConnection() || slices.ContainsFunc(s.places(), func(p *race.PlaceResult) bool { return p.Holds < lateHolds })
+}
+
+// metConnection reports whether some hold has met another connection.
+func (s *Search) metConnection() bool {
+	return slices.ContainsFunc(s.places(), func(p *race.PlaceResult) bool { return p.Contended > 0 })
 }
 
 // Holding reports whether there is a search, and it is holding a connection.
@@ -127,7 +136,7 @@ func (s *Search) arrive(t race.Task, a race.Arrival) error {
 		s.OnPlace(outside.HoldSpec{Limit: time.Duration(s.config.Hold), Statement: a.Statement, Commit: a.Commit, Response: a.Response}, a)
 	}
 	arrived := s.db.Now()
-	over := s.db.Healed() && !(s.overtime && s.BelowQuota())
+	over := s.db.Healed() && !s.BelowQuota()
 	if s.scheduler == nil || over || !s.scheduler.Watches(a) || !outside.Selects(s.filter, a.Transaction()) {
 		return nil
 	}
