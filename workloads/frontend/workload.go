@@ -72,7 +72,7 @@ func (w *workload) runTrial(t env.Task, c *driver.Client, e exercise) {
 			reported = x.checked
 			c.ReportProgress()
 		}
-		if requests++; requests%requestsPerOp == 0 || time.Duration(c.Now()-op.Call) > maxOpAge {
+		if requests++; endsOperation(requests, time.Duration(c.Now()-op.Call)) {
 			c.EndOpaque(op, history.OK, "", history.Timestamp{})
 			op = c.BeginOpaque(historyKey)
 		}
@@ -88,6 +88,13 @@ func (w *workload) runTrial(t env.Task, c *driver.Client, e exercise) {
 	} else {
 		c.EndOpaque(op, history.OK, "", history.Timestamp{})
 	}
+}
+
+// endsOperation reports whether an operation of that age ends before the nth request of a trial.
+// The first lasts beyond the login, which alone does not show that the database has recovered.
+func endsOperation(n int, age time.Duration) bool {
+	const firstStatement = 2
+	return n%requestsPerOp == 0 || n > firstStatement && age > maxOpAge
 }
 
 // Final implements driver.Workload. It reads the catalog, which all trials have changed.
