@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/db/server"
 	"simulacrum/internal/excuse"
 	"simulacrum/nemesis"
 )
@@ -47,9 +48,18 @@ func (x *run) causes(r *Result) excuse.Run {
 		Expiration:      x.expirationWhileRunning(),
 		GCTTL:           time.Duration(x.Knob("gc.ttl", int64(4*time.Hour))),
 		Skewed:          r.Skewed,
-		LivenessExpiry:  time.Duration(x.Knob("liveness.expiry", int64(defaultExpiry))),
+		LivenessExpiry:  x.contestedExpiry(),
 		DescriptorLease: time.Duration(x.Knob("sql.lease", int64(30*time.Second))),
 	}
+}
+
+// contestedExpiry returns how long a contested liveness record lasts. It is 0 without epoch-based
+// leases, because only those are contested.
+func (x *run) contestedExpiry() time.Duration {
+	if x.inForce(server.Knobs(), "lease.epoch", 0) == 0 {
+		return 0
+	}
+	return time.Duration(x.Knob("liveness.expiry", int64(defaultExpiry)))
 }
 
 // expirationWhileRunning returns excuse.Run.Expiration.

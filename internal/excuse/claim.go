@@ -83,7 +83,7 @@ type Run struct {
 	// requests may still fail.
 	Failover, Recovery time.Duration
 	DescriptorLease    time.Duration
-	// LivenessExpiry is how long a node's liveness record lasts after a heartbeat.
+	// LivenessExpiry is how long a node's liveness record lasts after a heartbeat, or 0 if none can be contested.
 	LivenessExpiry time.Duration
 	// Cleanup is how long background work, such as the release of locks, takes without faults.
 	Cleanup time.Duration
