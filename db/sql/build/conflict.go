@@ -172,8 +172,7 @@ func (m *mutator) checkProposedRow() {
 	var violations []func() error
 	for i, c := range m.cols {
 		if v := m.spec.Insert[i]; c.NotNull && c.State == catalog.Public && v != 0 && !m.rel.Props().NotNull.Has(v) {
-			// IS NOT NULL would also refuse a composite value with a NULL field.
-			conditions = append(conditions, &scalar.Compare{Op: scalar.IsDistinctFrom, Left: b.m.Var(v), Right: memo.Null(c.Type)})
+			conditions = append(conditions, memo.IsNotNull(b.m.Var(v)))
 			violations = append(violations, notNullViolation(m.t, c))
 		}
 	}

@@ -52,7 +52,7 @@ func (m *mutator) joinOld(lock bool, on func() memo.Conds) {
 	for _, it := range virtual {
 		expressions[it.Col] = it.X
 	}
-	found := &scalar.IsNull{X: b.m.Var(notNull[0]), Not: true}
+	found := memo.IsNotNull(b.m.Var(notNull[0]))
 	for i, it := range virtual {
 		expressions[it.Col] = b.f.Replace(it.X, expressions) // it may use another virtual column
 		virtual[i].X = nullUnless(found, expressions[it.Col])

@@ -117,9 +117,13 @@ func (b *Builder) sortsBefore(k sortKey, value, tie scalar.Expr, pos int) scalar
 	if k.desc {
 		op = ">"
 	}
+	first, last := memo.IsNull, memo.IsNotNull
+	if k.nullsLast {
+		first, last = last, first
+	}
 	return &scalar.Or{Args: []scalar.Expr{
 		b.operator(pos, op, k.x, value),
-		&scalar.And{Args: []scalar.Expr{&scalar.IsNull{X: k.x, Not: k.nullsLast}, &scalar.IsNull{X: b.known(value), Not: !k.nullsLast}}},
+		&scalar.And{Args: []scalar.Expr{first(k.x), last(b.known(value))}},
 		&scalar.And{Args: []scalar.Expr{b.operator(pos, "IS NOT DISTINCT FROM", k.x, value), tie}},
 	}}
 }

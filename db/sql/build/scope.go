@@ -185,9 +185,9 @@ func (b *Builder) rowOf(cols []column) scalar.Expr {
 	if !cols[0].padded {
 		return row
 	}
-	missing := &scalar.IsNull{X: row}
+	var missing scalar.Expr = &scalar.IsNull{X: row}
 	if w := cols[0].witness; w != 0 {
-		missing.X = b.m.Var(w)
+		missing = memo.IsNull(b.m.Var(w))
 	}
 	return &scalar.Case{Whens: []scalar.When{{Cond: missing, Then: memo.Null(row.Type())}}, Else: row, Typ: row.Type()}
 }

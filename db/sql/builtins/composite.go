@@ -24,25 +24,51 @@ func CompareAsRecords(c *scalar.Compare) scalar.Expr {
 	return &scalar.Compare{Op: c.Op, Left: asCompositeKey(c.Left), Right: asCompositeKey(c.Right)}
 }
 
-// CompareFieldsAsRecords does the same for the rows inside two row constructors.
+// CompareFieldsAsRecords does the same for the rows inside two row constructors or row subqueries.
 func CompareFieldsAsRecords(c *scalar.Compare) scalar.Expr {
-	isRow := func(t *types.Type) bool { return t.Family == types.TupleFamily }
-	left, _ := c.Left.(*scalar.Tuple)
-	right, _ := c.Right.(*scalar.Tuple)
-	if left == nil || right == nil || !slices.ContainsFunc(left.Typ.Fields, isRow) {
+	if !slices.ContainsFunc(c.Left.Type().Fields, isRow) {
 		return c
 	}
-	withKeys := func(row *scalar.Tuple) scalar.Expr {
-		items := slices.Clone(row.Items)
-		for i, x := range items {
-			if isRow(x.Type()) {
-				items[i] = asCompositeKey(x)
+	return &scalar.Compare{Op: c.Op, Left: withFieldKeys(c.Left), Right: withFieldKeys(c.Right)}
+}
+
+func isRow(t *types.Type) bool { return t.Family == types.TupleFamily }
+
+// withFieldKeys applies compositeKey to the fields of a row that are rows themselves.
+func withFieldKeys(row scalar.Expr) scalar.Expr {
+	constructor, ok := row.(*scalar.Tuple)
+	if !ok {
+		return &scalar.Call{Overload: fieldKeys, Args: []scalar.Expr{row}, Typ: fieldKeys.Returns([]*types.Type{row.Type()})}
+	}
+	items := slices.Clone(constructor.Items)
+	for i, x := range items {
+		if isRow(x.Type()) {
+			items[i] = asCompositeKey(x)
+		}
+	}
+	return &scalar.Tuple{Items: items, Typ: types.TupleOf(typesOf(items), nil)}
+}
+
+// fieldKeys implements withFieldKeys for a row whose fields are not separate expressions.
+var fieldKeys = &scalar.Overload{Name: "field_keys", Params: []*types.Type{types.AnyElementType}, Volatility: scalar.Immutable,
+	Returns: func(params []*types.Type) *types.Type {
+		fields := slices.Clone(params[0].Fields)
+		for i, t := range fields {
+			if isRow(t) {
+				fields[i] = types.ArrayOf(t)
 			}
 		}
-		return &scalar.Tuple{Items: items, Typ: types.TupleOf(typesOf(items), nil)}
-	}
-	return &scalar.Compare{Op: c.Op, Left: withKeys(left), Right: withKeys(right)}
-}
+		return types.TupleOf(fields, nil)
+	},
+	Eval: func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+		items := slices.Clone(a[0].(*types.Tuple).Items)
+		for i, d := range items {
+			if _, ok := d.(*types.Tuple); ok {
+				items[i] = types.NewArray(types.RecordType, []types.Datum{d})
+			}
+		}
+		return &types.Tuple{Items: items}, nil
+	}}
 
 // CompositeComparison undoes what NewComparison has done for values of a composite type: it returns the
 // comparison as a call with the two rows as its arguments. It returns other expressions unchanged.

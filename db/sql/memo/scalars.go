@@ -147,6 +147,23 @@ func IsNullConst(e scalar.Expr) bool {
 	return ok && c.Value == nil
 }
 
+// IsNull returns a condition that holds if the value of x is NULL. Unlike IS NULL it is false for a
+// row of NULLs.
+func IsNull(x scalar.Expr) scalar.Expr {
+	if x.Type().Family == types.TupleFamily {
+		return &scalar.Compare{Op: scalar.IsNotDistinctFrom, Left: x, Right: Null(x.Type())}
+	}
+	return &scalar.IsNull{X: x}
+}
+
+// IsNotNull returns the opposite of IsNull. Unlike IS NOT NULL it is true for a row with a NULL field.
+func IsNotNull(x scalar.Expr) scalar.Expr {
+	if x.Type().Family == types.TupleFamily {
+		return &scalar.Compare{Op: scalar.IsDistinctFrom, Left: x, Right: Null(x.Type())}
+	}
+	return &scalar.IsNull{X: x, Not: true}
+}
+
 // AsVar returns the column that e is, or 0.
 func AsVar(e scalar.Expr) scalar.Col {
 	if v, ok := e.(*scalar.Var); ok {

@@ -80,7 +80,7 @@ func semiToInner(o *optimizer, g *memo.Group, r memo.Rel) {
 	o.m.AddMember(g, &memo.Project{Input: j, Pass: l.Out})
 }
 
-// minMaxToLimit finds min(x) as the first row in the order of x.
+// minMaxToLimit finds min(x) or max(x) as the first value in the order of x that is not NULL.
 func minMaxToLimit(o *optimizer, g *memo.Group, r memo.Rel) {
 	e := r.(*memo.GroupBy)
 	if !e.Scalar || len(e.Aggs) != 1 || e.Aggs[0].Filter != nil || len(e.Aggs[0].Args) != 1 {
@@ -92,7 +92,7 @@ func minMaxToLimit(o *optimizer, g *memo.Group, r memo.Rel) {
 		return
 	}
 	desc := a.Func.Name == "max"
-	in := o.f.Select(e.Input, o.f.Conds(&scalar.IsNull{X: x, Not: true}))
+	in := o.f.Select(e.Input, o.f.Conds(memo.IsNotNull(x)))
 	in = o.f.Add(&memo.Limit{Input: in, Count: &scalar.Const{Value: types.Int(1), Typ: types.IntType}, Order: []plan.Order{{Col: x.Col, Desc: desc, NullsLast: desc}}})
 	o.m.AddMember(g, &memo.GroupBy{Input: in, Keys: e.Keys, Aggs: e.Aggs, Scalar: true})
 }

@@ -153,3 +153,9 @@ SELECT (k + 5000000000)::regrole FROM ids
   => error 22003
 SELECT k::int4::regclass, k::int4::regtype FROM ids
   => k|k: 4294967291|4294967291
+-- A composite value with NULL fields is not NULL, and equals itself.
+CREATE TYPE couple AS (a int, b text); CREATE TABLE couples (v couple NOT NULL, k int PRIMARY KEY); INSERT INTO couples VALUES ('(,)', 1), ('(,b)', 2)
+SELECT couples::text FROM (VALUES (1)) one (k) LEFT JOIN couples USING (k)
+  => couples: ("(,)",1)
+SELECT k, (k, v) = (SELECT k, v FROM couples WHERE k = 2) AS same FROM couples ORDER BY k
+  => k|same: 1|f; 2|t

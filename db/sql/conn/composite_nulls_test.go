@@ -1,0 +1,24 @@
+package conn_test
+
+import (
+	"testing"
+
+	"simulacrum/cluster/sqltest"
+)
+
+// A row with a NULL field is a value, although IS NOT NULL is false for it. The tests for NULL that the
+// builder and the optimizer add must not take it for NULL.
+func TestRowWithNullFieldsIsNotNull(t *testing.T) {
+	s := openSession(t, sqltest.New(t, 1), 0)
+	s.run("SET dialect = postgresql; CREATE TYPE pair AS (a INT, b TEXT)")
+	s.run("CREATE TABLE p (v pair NOT NULL, k INT PRIMARY KEY); INSERT INTO p VALUES ('(,)', 1), ('(,b)', 2)")
+
+	s.expect("SELECT min(v) FROM p", "min\n  (,)\n")
+	s.expect("SELECT max(v) FROM p", "max\n  (,b)\n")
+	s.expect("SELECT p::text FROM (VALUES (1)) one (k) LEFT JOIN p USING (k)", "p\n  (\"(,)\",1)\n")
+	s.expect("SELECT rank(NULL::pair) WITHIN GROUP (ORDER BY v) FROM p", "rank\n  3\n")
+	s.expect("SELECT (k, v) = (SELECT k, v FROM p WHERE k = 2) AS same FROM p WHERE k = 2", "same\n  t\n")
+
+	s.run("CREATE TABLE u (v pair NOT NULL, k INT PRIMARY KEY, n INT, twice INT AS (2 * n) VIRTUAL); INSERT INTO u VALUES ('(,b)', 1, 4)")
+	s.expect("INSERT INTO u VALUES ('(1,c)', 1, 0) ON CONFLICT (k) DO UPDATE SET n = u.twice RETURNING n", "n\n  8\n")
+}
