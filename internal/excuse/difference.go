@@ -41,6 +41,10 @@ func hasPrefix(text string, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(text, p) })
 }
 
+func containsAny(text string, parts []string) bool {
+	return slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(text, p) })
+}
+
 // DataError reports whether a SQLSTATE is caused by the values that a valid statement computes,
 // such as a division by zero, a value that exceeds a limit, or a text that pgcrypto cannot decrypt.
 func DataError(code string) bool { return hasPrefix(code, "21", "22", "54", codeMemory, "39000") }
@@ -55,13 +59,22 @@ var unsupportedValues = []string{
 
 // UnsupportedValue reports whether an error refuses a value and not a statement.
 func UnsupportedValue(code, message string) bool {
-	return code == "0A000" && slices.ContainsFunc(unsupportedValues, func(part string) bool { return strings.Contains(message, part) })
+	return code == "0A000" && containsAny(message, unsupportedValues)
+}
+
+// malformedValues are parts of the messages of errors of class 42 that a function raises for a
+// particular argument.
+var malformedValues = []string{
+	"syntax error in tsquery", "syntax error in tsvector", "syntax error in hstore", "ltree syntax error", "query syntax error",
+	" jsonpath input", "could not find jsonpath variable", "invalid range bound flags", "invalid Unicode surrogate pair",
+	// the templates of numbers
+	"multiple decimal points", `cannot use "V" `, `cannot use "S" `, `cannot use "PR" `, `must be ahead of "PR"`, `"EEEE" must be`, `"EEEE" is incompatible`,
 }
 
 // ValueError reports whether a statement failed on a value that another plan may never compute.
-// A malformed tsquery is such a value, although PostgreSQL reports it as a syntax error.
+// PostgreSQL reports some malformed values as errors of syntax.
 func ValueError(code, message string) bool {
-	malformed := code == "42601" && strings.Contains(message, "syntax error in tsquery")
+	malformed := hasPrefix(code, "42") && containsAny(message, malformedValues)
 	return DataError(code) || UnsupportedValue(code, message) || malformed
 }
 
