@@ -117,7 +117,7 @@ func (m *mutator) conflictKeys(a arbiter) memo.ColSet {
 	var nulls []scalar.Expr
 	for _, c := range keys.List() {
 		if !a.nullsNotDistinct && !m.rel.Props().NotNull.Has(c) && !m.t.Column(m.columnOf(c)).NotNull {
-			nulls = append(nulls, &scalar.IsNull{X: b.m.Var(c)})
+			nulls = append(nulls, memo.IsNull(b.m.Var(c)))
 		}
 	}
 	if a.pred != "" {

@@ -105,7 +105,7 @@ func keepColumns(b *Builder, s *memo.WithScan, all []catalog.ColumnID, t *catalo
 func (b *Builder) notNull(cols []scalar.Col) []scalar.Expr {
 	var out []scalar.Expr
 	for _, c := range cols {
-		out = append(out, &scalar.IsNull{X: b.m.Var(c), Not: true})
+		out = append(out, memo.IsNotNull(b.m.Var(c)))
 	}
 	return out
 }

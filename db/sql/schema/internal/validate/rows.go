@@ -120,7 +120,8 @@ func Constraint(e *ddl.Statement, t *catalog.Table, c *tree.ValidateConstraint) 
 func Unique(e *ddl.Statement, t *catalog.Table, u *catalog.Unique, names []string) error {
 	where := ""
 	for _, n := range names {
-		where += " AND " + tree.Quote(n) + " IS NOT NULL"
+		// IS NOT NULL would also skip a composite value with a NULL field.
+		where += " AND " + tree.Quote(n) + " IS DISTINCT FROM NULL"
 	}
 	if u.Predicate != "" {
 		where += " AND (" + u.Predicate + ")"
