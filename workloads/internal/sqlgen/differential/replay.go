@@ -152,6 +152,12 @@ func mayHaveLocked(step Step) bool {
 	return failedLate && slices.ContainsFunc(step.Words, forSession)
 }
 
+// mayHaveChangedOtherRows reports whether a write has selected its rows by an order that PostgreSQL
+// does not share. Equal numbers of rows then do not show that they were the same rows.
+func (r *replayer) mayHaveChangedOtherRows(step Step, want *wire.Response) bool {
+	return r.ref.isPostgres && want.Code == "" && step.IsDML() && !step.IsQuery() && r.misordered.areComparedBy(step.Statement)
+}
+
 // judge compares one result, and decides whether the replay can continue.
 func (r *replayer) judge(step Step, want *wire.Response, undone bool) {
 	part := differingPart(step.Statement, step.Got, want)
@@ -160,7 +166,7 @@ func (r *replayer) judge(step Step, want *wire.Response, undone bool) {
 		if want.Code == "" {
 			r.Succeeded++
 		}
-		r.diverged = mayHaveLocked(step)
+		r.diverged = mayHaveLocked(step) || r.mayHaveChangedOtherRows(step, want)
 		return
 	}
 	d := &Difference{Step: step, Want: want, Part: part, Related: related(r.applied, step.Statement), misordered: r.misordered}

@@ -63,6 +63,8 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u (q tsquery)", "INSERT INTO u VALUES ('cat:*A'::tsquery)", "SELECT * FROM u WHERE q = '''cat'''"), 0)
 	wantMismatches(t, ref, recordScript(t, "CREATE INDEX ON t ((10 / k)) WHERE k > 0", "INSERT INTO t VALUES (0, 'a')"), 0)
 	wantMismatches(t, ref, recordScript(t, "SELECT '-1'::xid8 > '1'"), 0)
+	// Each side deletes one row, but not the same one.
+	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u (q tsquery)", "INSERT INTO u VALUES ('x'), ('a & b') RETURNING q", "DELETE FROM u WHERE q <= 'b'", "TABLE u"), 0)
 	// Only PostgreSQL accepts the second statement, and no rollback takes its effect back.
 	wantMismatches(t, ref, recordScript(t, "SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(VARIADIC 1)", "SELECT pg_advisory_unlock(1)"), 0)
 	// PostgreSQL runs the view's subquery for a condition, although the table is empty.
