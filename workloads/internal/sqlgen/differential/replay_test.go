@@ -63,6 +63,8 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u (q tsquery)", "INSERT INTO u VALUES ('cat:*A'::tsquery)", "SELECT * FROM u WHERE q = '''cat'''"), 0)
 	wantMismatches(t, ref, recordScript(t, "CREATE INDEX ON t ((10 / k)) WHERE k > 0", "INSERT INTO t VALUES (0, 'a')"), 0)
 	wantMismatches(t, ref, recordScript(t, "SELECT '-1'::xid8 > '1'"), 0)
+	wantMismatches(t, ref, recordScript(t, "SELECT '2020-01-01Z'::timestamptz AT TIME ZONE '+0530'", "SELECT '2020-01-01Z'::timestamptz AT TIME ZONE '0100'"), 0)
+	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u (k int4, a int4 GENERATED ALWAYS AS (b) STORED, b int4 GENERATED ALWAYS AS (k) STORED)"), 0)
 	// Each side deletes one row, but not the same one.
 	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u (q tsquery)", "INSERT INTO u VALUES ('x'), ('a & b') RETURNING q", "DELETE FROM u WHERE q <= 'b'", "TABLE u"), 0)
 	// Only PostgreSQL accepts the second statement, and no rollback takes its effect back.
@@ -83,6 +85,8 @@ func TestUnspecifiedResultsAreListed(t *testing.T) {
 	e = recordScript(t, "SELECT k FROM t WHERE k::oid < 't'::regclass")
 	e.Steps[len(e.Steps)-1].Got.Rows = nil
 	wantMismatches(t, builtIn(), e, 0)
+
+	wantMismatches(t, builtIn(), recordScript(t, "CREATE SEQUENCE q", "BEGIN READ ONLY", "SELECT nextval('q') > NULL", "ROLLBACK"), 0)
 
 	// Which of the two errors comes first depends on the size of batches.
 	e = recordScript(t, "CREATE VIEW w AS SELECT k FROM t WHERE k > 0 WITH CHECK OPTION", "INSERT INTO w VALUES (1), (-1)")
