@@ -65,6 +65,7 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	wantMismatches(t, ref, recordScript(t, "SELECT '-1'::xid8 > '1'"), 0)
 	wantMismatches(t, ref, recordScript(t, "SELECT '2020-01-01Z'::timestamptz AT TIME ZONE '+0530'", "SELECT '2020-01-01Z'::timestamptz AT TIME ZONE '0100'"), 0)
 	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u (k int4, a int4 GENERATED ALWAYS AS (b) STORED, b int4 GENERATED ALWAYS AS (k) STORED)"), 0)
+	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u AS SELECT pg_typeof(k) FROM t", "TABLE u"), 0)
 	// Each side deletes one row, but not the same one.
 	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u (q tsquery)", "INSERT INTO u VALUES ('x'), ('a & b') RETURNING q", "DELETE FROM u WHERE q <= 'b'", "TABLE u"), 0)
 	// Only PostgreSQL accepts the second statement, and no rollback takes its effect back.
