@@ -54,7 +54,7 @@ func (p *pattern) matchesStatement(s *corpus.Statement) bool {
 }
 
 // dependsOnRows matches the errors that views, policies, triggers and routines raise for some rows.
-var dependsOnRows = regexp.MustCompile(`^(24|27|44|P0|42501 new row|42703 record ".*" has no field)`)
+var dependsOnRows = regexp.MustCompile(`^(24|27|44|P0|42501 new row|42703 record ".*" has no field|42804 column ".*" is not of )`)
 
 // allows reports whether a response has the expected outcome. A nil pattern stands for success.
 func (e *entry) allows(expected *pattern, r *wire.Response) bool {

@@ -66,6 +66,7 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	wantMismatches(t, ref, recordScript(t, "SELECT '2020-01-01Z'::timestamptz AT TIME ZONE '+0530'", "SELECT '2020-01-01Z'::timestamptz AT TIME ZONE '0100'"), 0)
 	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u (k int4, a int4 GENERATED ALWAYS AS (b) STORED, b int4 GENERATED ALWAYS AS (k) STORED)"), 0)
 	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u AS SELECT pg_typeof(k) FROM t", "TABLE u"), 0)
+	wantMismatches(t, ref, recordScript(t, "SELECT k + 1 FROM t GROUP BY k + 1 HAVING EXISTS (SELECT k)"), 0)
 	// Each side deletes one row, but not the same one.
 	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u (q tsquery)", "INSERT INTO u VALUES ('x'), ('a & b') RETURNING q", "DELETE FROM u WHERE q <= 'b'", "TABLE u"), 0)
 	// Only PostgreSQL accepts the second statement, and no rollback takes its effect back.
@@ -88,6 +89,12 @@ func TestUnspecifiedResultsAreListed(t *testing.T) {
 	wantMismatches(t, builtIn(), e, 0)
 
 	wantMismatches(t, builtIn(), recordScript(t, "CREATE SEQUENCE q", "BEGIN READ ONLY", "SELECT nextval('q') > NULL", "ROLLBACK"), 0)
+
+	// A random key decides whether the trigger runs, and fails.
+	e = recordScript(t, "INSERT INTO t VALUES (3 + (random() * 9)::int4, 'c')", "UPDATE t SET v = 'd' WHERE k = 0")
+	got := e.Steps[len(e.Steps)-1].Got
+	got.Code, got.Message = "42804", `column "v" is not of tsvector type`
+	wantMismatches(t, builtIn(), e, 0)
 
 	// Which of the two errors comes first depends on the size of batches.
 	e = recordScript(t, "CREATE VIEW w AS SELECT k FROM t WHERE k > 0 WITH CHECK OPTION", "INSERT INTO w VALUES (1), (-1)")
