@@ -67,6 +67,10 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u (k int4, a int4 GENERATED ALWAYS AS (b) STORED, b int4 GENERATED ALWAYS AS (k) STORED)"), 0)
 	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u AS SELECT pg_typeof(k) FROM t", "TABLE u"), 0)
 	wantMismatches(t, ref, recordScript(t, "SELECT k + 1 FROM t GROUP BY k + 1 HAVING EXISTS (SELECT k)"), 0)
+	wantMismatches(t, ref, recordScript(t, "CREATE VIEW w AS TABLE t", "SELECT v FROM w GROUP BY k"), 0)
+	wantMismatches(t, ref, recordScript(t, "CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'",
+		"CREATE TRIGGER a BEFORE UPDATE ON t FOR EACH ROW WHEN (old.k > 'missing'::regtype) EXECUTE FUNCTION pass()"), 0)
+	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u AS SELECT ' +nan'::float8 AS x", "CREATE VIEW w AS SELECT 1 AS one FROM u WHERE x > 1", "SELECT * FROM w"), 0)
 	// Each side deletes one row, but not the same one.
 	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u (q tsquery)", "INSERT INTO u VALUES ('x'), ('a & b') RETURNING q", "DELETE FROM u WHERE q <= 'b'", "TABLE u"), 0)
 	// Only PostgreSQL accepts the second statement, and no rollback takes its effect back.
