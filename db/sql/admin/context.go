@@ -40,7 +40,7 @@ type Context struct {
 	Rand     *rand.Rand
 	DB       *kv.DB
 	Topology Topology // nil if unknown
-	// KnowsNode reports whether a node is or was in the cluster. If it is nil, every ID is accepted.
+	// KnowsNode reports whether the gateway has heard of a node. If it is nil, every ID is accepted.
 	KnowsNode func(kv.NodeID) bool
 
 	Txn      *kv.TxnHandle

@@ -90,8 +90,12 @@ func (c *Context) moveOf(x *row.Index, s *tree.Relocate, b *types.Batch, at int)
 		return m, sqlstate.New(sqlstate.InvalidParameterValue, "empty relocation array for %s", name)
 	}
 	for _, d := range stores {
-		id, ok := d.(types.Int)
-		if !ok || id < 1 || id > math.MaxInt32 || c.KnowsNode != nil && !c.KnowsNode(kv.StoreID(id).Node()) {
+		id, _ := d.(types.Int)
+		member, err := c.isInCluster(int64(id))
+		if err != nil {
+			return m, err
+		}
+		if !member {
 			return m, sqlstate.New(sqlstate.InvalidParameterValue, "%s names a store that is not in the cluster", name).WithHint("The only store of a node has the number of the node.")
 		}
 		if slices.Contains(m.stores, kv.StoreID(id)) {
@@ -101,6 +105,23 @@ func (c *Context) moveOf(x *row.Index, s *tree.Relocate, b *types.Batch, at int)
 	}
 	m.key, err = x.AppendPrefix(nil, values[1:])
 	return m, err
+}
+
+// isInCluster reports whether the node of a store is or was in the cluster.
+func (c *Context) isInCluster(store int64) (bool, error) {
+	if store < 1 || store > math.MaxInt32 {
+		return false, nil
+	}
+	node := kv.StoreID(store).Node()
+	if c.KnowsNode == nil || c.KnowsNode(node) {
+		return true, nil
+	}
+	// A gateway that has just restarted may not have heard of the node yet.
+	record, err := c.DB.Get(c.Task, keys.NodeLivenessKey(node))
+	if err != nil {
+		return false, sqlstate.New(sqlstate.RangeUnavailable, "the liveness record of node %d cannot be read", node).WithReason(err)
+	}
+	return record.Exists, nil
 }
 
 // A move can fail because of a concurrent change of the range or a lagging replica, so it is retried.
