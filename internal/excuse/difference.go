@@ -79,7 +79,10 @@ func ValueError(code, message string) bool {
 }
 
 // RowError reports whether a particular row has caused an error.
-func RowError(code, message string) bool { return ValueError(code, message) || hasPrefix(code, "23") }
+func RowError(code, message string) bool {
+	leavesPartition := code == "0A000" && strings.HasPrefix(message, "invalid ON UPDATE specification")
+	return ValueError(code, message) || hasPrefix(code, "23") || leavesPartition
+}
 
 // The patterns apply to a statement in upper case. They err on the side of excusing: any call or
 // operator other than a comparison counts as one that can fail.

@@ -28,3 +28,9 @@ func TestMalformedValuesAreValueErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestUpsertThatLeavesItsPartitionIsRowError(t *testing.T) {
+	if !RowError("0A000", "invalid ON UPDATE specification") || RowError("0A000", "MERGE is not supported") {
+		t.Error("of the errors 0A000, only that of the row must count")
+	}
+}
