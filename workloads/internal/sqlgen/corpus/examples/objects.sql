@@ -248,3 +248,24 @@ CREATE TYPE taken AS RANGE (subtype = int4)
 CREATE TYPE flags AS RANGE (subtype = bool)
 CREATE TABLE numbered (k serial)
 ALTER SEQUENCE numbered_k_seq OWNER TO visitor
+
+CREATE EXTENSION IF NOT EXISTS hstore
+CREATE FUNCTION avals(anyelement) RETURNS text[] LANGUAGE sql IMMUTABLE AS $$ SELECT ARRAY['own'] $$
+SELECT public.avals('a=>1'::hstore), public.avals(1)
+SELECT ('a=>1'::hstore)['a']['b']
+CREATE ROLE onlooker
+CREATE TABLE watched (k int)
+CREATE POLICY positive ON watched TO onlooker USING (k > 0)
+SELECT polname, cardinality(polroles) FROM pg_policy
+ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO onlooker
+SELECT defaclobjtype FROM pg_default_acl
+ALTER ROLE onlooker VALID UNTIL 'never'
+ALTER ROLE onlooker PASSWORD 'md50123456789abcdef0123456789abcdef'
+CREATE OR REPLACE VIEW watched AS SELECT 1
+CREATE MATERIALIZED VIEW snapshotted AS SELECT k FROM watched WITH NO DATA
+REFRESH MATERIALIZED VIEW CONCURRENTLY snapshotted
+REFRESH MATERIALIZED VIEW snapshotted
+REFRESH MATERIALIZED VIEW CONCURRENTLY snapshotted
+CREATE UNIQUE INDEX ON snapshotted (k)
+REFRESH MATERIALIZED VIEW CONCURRENTLY snapshotted
+REFRESH MATERIALIZED VIEW watched
