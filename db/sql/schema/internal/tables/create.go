@@ -200,8 +200,10 @@ func like(e *ddl.Statement, t *catalog.Table, l *tree.LikeDef) error {
 	return nil
 }
 
-// likeIndexes appends copies of another table's indexes. ids maps its columns to those of t.
+// likeIndexes appends copies of another table's indexes. ids maps its columns to those of t. If an
+// earlier LIKE has given t its primary index, all copies become secondary indexes.
 func likeIndexes(t, from *catalog.Table, ids map[catalog.ColumnID]catalog.ColumnID) {
+	hadPrimary := len(t.Indexes) > 0
 	for _, x := range from.Indexes {
 		x.ID = t.NextIndex
 		x.Link = 0
@@ -236,6 +238,9 @@ func likeIndexes(t, from *catalog.Table, ids map[catalog.ColumnID]catalog.Column
 		}
 		for i := range x.Storing {
 			x.Storing[i] = ids[x.Storing[i]]
+		}
+		if hadPrimary {
+			x.Suffix = tabledesc.KeySuffix(t.Primary(), &x)
 		}
 		t.Indexes = append(t.Indexes, x)
 	}
