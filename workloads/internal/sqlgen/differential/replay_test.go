@@ -100,6 +100,11 @@ func TestUnspecifiedResultsAreListed(t *testing.T) {
 	got.Code, got.Message = "42804", `column "v" is not of tsvector type`
 	wantMismatches(t, builtIn(), e, 0)
 
+	e = recordScript(t, "CREATE FUNCTION shift() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN IF pg_trigger_depth() = 1 THEN UPDATE t SET k = k + 9 WHERE k = OLD.k; END IF; RETURN NEW; END $$",
+		"CREATE TRIGGER a AFTER UPDATE ON t FOR EACH ROW EXECUTE FUNCTION shift()", "UPDATE t SET v = 'x'")
+	e.Steps[len(e.Steps)-1].Got.Code = "23505"
+	wantMismatches(t, builtIn(), e, 0)
+
 	// Which of the two errors comes first depends on the size of batches.
 	e = recordScript(t, "CREATE VIEW w AS SELECT k FROM t WHERE k > 0 WITH CHECK OPTION", "INSERT INTO w VALUES (1), (-1)")
 	for _, code := range []string{"23505", "44000"} {
