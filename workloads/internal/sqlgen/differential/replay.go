@@ -155,7 +155,8 @@ func mayHaveLocked(step Step) bool {
 // mayHaveChangedOtherRows reports whether a write has selected its rows by an order that PostgreSQL
 // does not share. Equal numbers of rows then do not show that they were the same rows.
 func (r *replayer) mayHaveChangedOtherRows(step Step, want *wire.Response) bool {
-	return r.ref.isPostgres && want.Code == "" && step.IsDML() && !step.IsQuery() && r.misordered.areComparedBy(step.Statement)
+	wrote := want.Code == "" && step.IsDML() && !step.IsQuery() && !strings.HasSuffix(want.Tag, " 0")
+	return r.ref.isPostgres && wrote && r.misordered.areComparedBy(step.Statement)
 }
 
 // judge compares one result, and decides whether the replay can continue.
