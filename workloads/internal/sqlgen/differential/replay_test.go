@@ -180,6 +180,10 @@ func testWrongResponses(t *testing.T, ref *differential.Reference) {
 		{"other number in a group", []string{"SELECT '1.50'::jsonb FROM t GROUP BY 1"}, func(r *wire.Response) { r.Rows[0][0] = []byte("1.51") }},
 		{"other scale beside JSONB", []string{"SELECT '1'::jsonb, 1.50 FROM t GROUP BY 1"}, func(r *wire.Response) { r.Rows[0][1] = []byte("1.5") }},
 		{"lost row with another OID", []string{"SELECT k FROM t WHERE k::oid <> 't'::regclass"}, loseRow},
+		{"other sum beside a regclass", []string{"CREATE TABLE u AS SELECT k, pg_typeof(k) FROM t", "SELECT sum(k) FROM u"}, func(r *wire.Response) { r.Rows[0][0] = []byte("0") }},
+		{"ungrouped column of a view", []string{"CREATE VIEW w AS TABLE t", "SELECT k FROM w GROUP BY v"}, succeed},
+		{"ungrouped column in a subquery's condition", []string{"SELECT v FROM t GROUP BY v HAVING EXISTS (SELECT 1 WHERE k > 0)"}, succeed},
+		{"lost row with an offset", []string{"SELECT '2020-01-01Z'::timestamptz AT TIME ZONE '0000' FROM t"}, loseRow},
 		{"invented conflict", []string{"INSERT INTO t VALUES (3)"}, func(r *wire.Response) { r.Code = "23505" }},
 		{"internal error", []string{"EXPLAIN TABLE t"}, func(r *wire.Response) { r.Code = "XX000" }},
 	} {
