@@ -72,8 +72,8 @@ func recovered(h *history.History, universe []string, healed, now int64) bool {
 // overtimeStep is how long clients work between two looks at the workload's quota.
 const overtimeStep = 2 * time.Second
 
-// overtime lets the clients work beyond the scenario's duration while the checks, or the search for
-// races, would be vacuous. It ends when they have reported no progress for the settling time. All faults
+// overtime lets the clients work beyond the scenario's duration while the checks would be vacuous or the search for
+// races needs it. It ends when they have reported no progress for the settling time. All faults
 // have healed by then, so a run that is still vacuous points to a database or a scenario that is stuck.
 func (x *run) overtime() {
 	q, ok := x.workload.(driver.Quota)

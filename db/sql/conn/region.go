@@ -45,7 +45,7 @@ type Places interface {
 
 // Members is a Topology that knows which nodes exist.
 type Members interface {
-	// Knows reports whether a node is, or was, in the cluster.
+	// Knows reports whether this node has heard of a node. After a restart it may not know all yet.
 	Knows(n kv.NodeID) bool
 }
 
