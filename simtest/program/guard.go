@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"cmp"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"slices"
@@ -83,6 +84,10 @@ var guards = struct {
 	sync.Mutex
 	running map[*guest.Progress]*watched
 	started bool
+	pipe    io.Writer    // to the guard, or nil
+	ticks   *time.Ticker // paces look
+	// reported is the limit in the last line for the guard.
+	reported time.Duration
 }{running: map[*guest.Progress]*watched{}}
 
 type watched struct {
@@ -91,7 +96,7 @@ type watched struct {
 	calls uint64 // at the last look
 }
 
-// watch has the guard look after a program until the returned function is called.
+// watch makes the guard monitor a program until the returned function is called.
 func watch(p *guest.Progress, name string, limit time.Duration) (end func()) {
 	guards.Lock()
 	defer guards.Unlock()
@@ -100,6 +105,10 @@ func watch(p *guest.Progress, name string, limit time.Duration) (end func()) {
 		guards.started = true
 		startGuard()
 	}
+	// A program that spins at once can stop every goroutine, so the guard must know the limit first.
+	if longestLimit() != guards.reported {
+		report("ok", []string{name})
+	}
 	return func() {
 		guards.Lock()
 		defer guards.Unlock()
@@ -107,7 +116,8 @@ func watch(p *guest.Progress, name string, limit time.Duration) (end func()) {
 	}
 }
 
-// startGuard starts the other process. Without one, runs go on unwatched.
+// startGuard starts the guard process and the goroutine that reports to it. If that fails, runs
+// continue without a guard. The caller holds the lock of guards.
 func startGuard() {
 	self, err := os.Executable()
 	if err != nil {
@@ -120,22 +130,20 @@ func startGuard() {
 	if err != nil || c.Start() != nil {
 		return
 	}
+	guards.pipe = in
+	guards.ticks = time.NewTicker(guardStep(patience))
 	go func() {
-		for {
-			line, limit := look()
-			if _, err := fmt.Fprintln(in, line); err != nil {
-				return
-			}
-			time.Sleep(guardStep(limit))
+		for range guards.ticks.C {
+			look()
 		}
 	}()
 }
 
-// look returns the line for the guard, and the limit that it names.
-func look() (string, time.Duration) {
+// look reports to the guard whether all programs have advanced since the last call.
+func look() {
 	guards.Lock()
 	defer guards.Unlock()
-	state, limit, computing := "ok", time.Duration(0), []string{}
+	state, computing := "ok", []string{}
 	for p, w := range guards.running {
 		calls, busy := p.Now()
 		if busy && calls == w.calls {
@@ -144,11 +152,32 @@ func look() (string, time.Duration) {
 		if busy {
 			computing = append(computing, w.name)
 		}
-		w.calls, limit = calls, max(limit, w.limit)
-	}
-	if limit == 0 { // none runs
-		limit = patience
+		w.calls = calls
 	}
 	slices.Sort(computing)
-	return fmt.Sprintf("%s %v %s", state, limit, strings.Join(computing, ", ")), limit
+	report(state, computing)
+}
+
+// report sends one line to the guard, if there is one. The caller holds the lock of guards.
+func report(state string, computing []string) {
+	if guards.pipe == nil {
+		return
+	}
+	if limit := longestLimit(); limit != guards.reported {
+		guards.reported = limit
+		guards.ticks.Reset(guardStep(limit))
+	}
+	if _, err := fmt.Fprintf(guards.pipe, "%s %v %s\n", state, guards.reported, strings.Join(computing, ", ")); err != nil {
+		guards.pipe = nil
+		guards.ticks.Stop()
+	}
+}
+
+// longestLimit returns the greatest limit of the running programs. The caller holds the lock of guards.
+func longestLimit() time.Duration {
+	var limit time.Duration
+	for _, w := range guards.running {
+		limit = max(limit, w.limit)
+	}
+	return cmp.Or(limit, patience)
 }
