@@ -224,18 +224,25 @@ func applyEncoding(_ *Session, text string) (string, error) {
 	return "", sqlstate.New(sqlstate.FeatureNotSupported, "unimplemented client encoding: %q", text)
 }
 
+// applyDateStyle sets the order of a date's fields. A value that names no order keeps the current
+// one, as in PostgreSQL.
 func applyDateStyle(s *Session, text string) (string, error) {
-	order := "MDY"
+	order := ""
 	for part := range strings.SplitSeq(strings.ToUpper(text), ",") {
 		switch part = strings.TrimSpace(part); part {
 		case "ISO", "":
 		case "MDY", "DMY", "YMD":
+			if order != "" && order != part {
+				return "", invalidValue("Name only one of MDY, DMY and YMD.")
+			}
 			order = part
 		default:
 			return "", invalidValue("The style must be ISO, and the order MDY, DMY or YMD.")
 		}
 	}
-	s.Eval.DateStyle = "ISO, " + order
+	if order != "" {
+		s.Eval.DateStyle = "ISO, " + order
+	}
 	return s.Eval.DateStyle, nil
 }
 

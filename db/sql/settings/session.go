@@ -69,7 +69,7 @@ type Session struct {
 
 // value is the value of a variable. The zero value stands for the variable's default.
 type value struct {
-	input string // as the client wrote it; applying it again gives the same result
+	input string // as the client wrote it, unless that is partial; applying it again gives the same result
 	shown string // as SHOW prints it
 	isSet bool
 }
@@ -246,7 +246,8 @@ func (s *Session) Set(name string, text *string, local bool) error {
 	return nil
 }
 
-// parse validates a value and applies it. It warns of one that may not do what the client expects.
+// parse validates a value, applies it and returns the form to store. It warns of a value that may
+// not do what the client expects.
 func (s *Session) parse(v *variable, text string) (value, error) {
 	next := value{input: text, shown: text, isSet: true}
 	if v.apply != nil {
@@ -254,6 +255,9 @@ func (s *Session) parse(v *variable, text string) (value, error) {
 		if next.shown, err = v.apply(s, text); err != nil {
 			return value{}, v.explain(err, text)
 		}
+	}
+	if v.partial {
+		next.input = next.shown // a rollback applies the input again, on top of another value
 	}
 	switch {
 	case v.noEffect && next.shown != v.initial:
@@ -304,13 +308,16 @@ func (s *Session) ResetAll() {
 }
 
 // SetDefaults applies the settings of a startup message. RESET returns to them. They override those
-// of earlier calls.
+// of earlier calls as a whole: as in PostgreSQL, a partial value takes nothing from them.
 func (s *Session) SetDefaults(list [][2]string) error {
 	// The dialect comes first, because the others may override the variables that it implies.
 	for _, first := range []bool{true, false} {
 		for _, p := range list {
 			if (p[0] == "dialect") != first {
 				continue
+			}
+			if v := lookup(p[0]); v != nil && v.partial {
+				_, _ = v.apply(s, v.initial) // it is valid
 			}
 			if err := s.Set(p[0], &p[1], false); err != nil {
 				return err

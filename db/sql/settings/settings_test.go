@@ -49,3 +49,15 @@ func TestInvalidPLpgSQLValueWarns(t *testing.T) {
 		}
 	}
 }
+
+func TestPartialDefaultIgnoresEarlierDefault(t *testing.T) {
+	s := New(Identity{}, func(*sqlstate.Error) {})
+	for _, text := range []string{"DMY", "ISO"} {
+		if err := s.SetDefaults([][2]string{{"DateStyle", text}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, want := s.Eval.DateStyle, "ISO, MDY"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -28,6 +28,8 @@ type variable struct {
 	noEffect bool
 	// unlisted variables appear in SHOW ALL only after they have been set.
 	unlisted bool
+	// partial variables take the parts that a new value omits from their current value.
+	partial bool
 }
 
 func constant(name, text string) variable { return variable{name: name, initial: text, readOnly: true} }
@@ -80,7 +82,7 @@ var variables = []variable{
 	unlisted("cpu_tuple_cost", "0.01", checkNumber),
 	constant("crdb_version", "CockroachDB compatible simulacrum"),
 	{name: "database", apply: func(s *Session, v string) (string, error) { s.Schema.Database, s.Eval.Database = v, v; return v, nil }},
-	{name: "datestyle", initial: "ISO, MDY", apply: applyDateStyle},
+	{name: "datestyle", initial: "ISO, MDY", apply: applyDateStyle, partial: true},
 	{name: "deadlock_timeout", initial: "1s", unlisted: true, apply: applyDeadlockTimeout, show: func(s *Session) string { return formatTimeout(s.DeadlockTimeout, s.Eval.Postgres) }},
 	{name: "default_int_size", initial: "8", apply: oneOf(func(s *Session, v string) { s.Schema.NarrowInt = v == "4" }, "8", "4")},
 	unlisted("default_statistics_target", "100", checkInteger(1, 10000)),

@@ -514,3 +514,16 @@ CREATE SEQUENCE ticket START 100
 INSERT INTO tickets.issued DEFAULT VALUES
 SELECT count(*) FROM tickets.issued WHERE a + b + c < 100
   => count: 3
+
+-- A DateStyle that names no order keeps the current one, also when a rollback restores it.
+SET datestyle = 'DMY'; SET datestyle = 'ISO'
+SELECT '1/2/2020'::date AS day, current_setting('datestyle') AS style
+  => day|style: 2020-02-01|ISO, DMY
+BEGIN; SET datestyle = 'MDY'; ROLLBACK
+SELECT '1/2/2020'::date AS day
+  => day: 2020-02-01
+SET datestyle = 'MDY, YMD'
+  => error 22023
+RESET datestyle
+SELECT '1/2/2020'::date AS day
+  => day: 2020-01-02
