@@ -67,6 +67,8 @@ func resolveColumns(t *catalog.Table, list []tree.IndexElem) (ids []catalog.Colu
 	return ids, names, nil
 }
 
+// addUnique adds a unique constraint, with or without an index. If rows is not set, the table is
+// new and the caller compiles its expressions.
 func addUnique(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, rows bool) error {
 	if d.NoIndex {
 		ids, names, err := resolveColumns(t, d.Columns)
@@ -78,10 +80,18 @@ func addUnique(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, rows b
 			u.Name = tabledesc.FreeName(t, "unique_"+strings.Join(names, "_"))
 		}
 		if d.Predicate != nil {
+			if err := sqltext.CheckStorable(d.Predicate, "index predicates", true); err != nil {
+				return err
+			}
 			if err := sqltext.Dequalify(e.Catalog, t, d.Predicate); err != nil {
 				return err
 			}
 			u.Predicate = tree.String(d.Predicate)
+		}
+		if rows {
+			if err := validate.Predicate(e, t, u.Predicate); err != nil {
+				return err
+			}
 		}
 		t.NextConstraint++
 		later := validateLater(e, t, rows, &u.State, &u.Valid, &u.Job)

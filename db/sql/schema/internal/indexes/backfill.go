@@ -13,7 +13,8 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// Backfill writes the entries of all existing rows to a new index, or leaves that to the job.
+// Backfill checks the predicate of a new index. It then writes the entries of all existing rows, or
+// leaves that to the job.
 func Backfill(e *ddl.Statement, t *catalog.Table, id catalog.IndexID) error {
 	x := t.Index(id)
 	if e.Job != nil {
@@ -22,10 +23,13 @@ func Backfill(e *ddl.Statement, t *catalog.Table, id catalog.IndexID) error {
 		x.Backfilled = false
 		x.Job = e.Job.ID
 		e.Job.Tables = []catalog.ID{t.ID}
-		return nil
+		return validate.Predicate(e, t, x.Predicate)
 	}
 	// The query below must not read the index that it fills.
 	x.State = catalog.WriteOnly
+	if err := validate.Predicate(e, t, x.Predicate); err != nil {
+		return err
+	}
 	if err := e.Preview(t); err != nil {
 		return err
 	}

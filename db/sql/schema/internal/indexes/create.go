@@ -183,11 +183,6 @@ func Create(e *ddl.Statement, s *tree.CreateIndex) error {
 	id := x.ID
 	// An index ON ONLY a parent becomes valid when each partition has attached one.
 	x.Invalid = s.Table.Only && t.PartitionKey != nil && len(t.Children) > 0
-	if x.Predicate != "" {
-		if err := e.Runner.Prepare(fmt.Sprintf("SELECT 1 FROM [%d AS %s] WHERE %s", t.ID, tree.Quote(t.Name), x.Predicate)); err != nil {
-			return err
-		}
-	}
 	if err := Backfill(e, t, id); err != nil {
 		return err
 	}

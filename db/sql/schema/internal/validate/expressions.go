@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"errors"
 	"fmt"
 
 	"simulacrum/db/sql/builtins"
@@ -56,6 +57,23 @@ func Expressions(e *ddl.Statement, t *catalog.Table) error {
 	}
 	// Planning an INSERT compiles all other stored expressions.
 	return e.Runner.Prepare(fmt.Sprintf("INSERT INTO [%d AS t] DEFAULT VALUES", t.ID))
+}
+
+// Predicate returns an error if the condition of a partial index or unique constraint of t does not
+// compile. It previews t, unless there is no condition. A job cannot be left to find the error: it
+// runs no query on an empty table, and every later write would fail.
+func Predicate(e *ddl.Statement, t *catalog.Table, condition string) error {
+	if condition == "" {
+		return nil
+	}
+	if err := e.Preview(t); err != nil {
+		return err
+	}
+	err := e.Runner.Prepare(fmt.Sprintf("SELECT 1 FROM [%d AS %s] WHERE %s", t.ID, tree.Quote(t.Name), condition))
+	if sqlErr, ok := errors.AsType[*sqlstate.Error](err); ok {
+		sqlErr.Position = 0 // it refers to the generated query
+	}
+	return err
 }
 
 // checkNoWholeRow refuses a generated column that reads the whole row, since that includes the
