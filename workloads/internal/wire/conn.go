@@ -134,7 +134,7 @@ func (c *Conn) handle(m pgproto3.BackendMessage, r *Response) bool {
 		r.Notices = append(r.Notices, m.Message)
 	case *pgproto3.ErrorResponse:
 		if r.Code == "" {
-			r.Code, r.Message, r.Position = m.Code, m.Message, int(m.Position)
+			r.Code, r.Message, r.Position, r.Where = m.Code, m.Message, int(m.Position), m.Where
 		}
 		r.Fatal = m.Severity == "FATAL"
 		return r.Fatal

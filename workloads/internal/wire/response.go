@@ -15,6 +15,7 @@ type Response struct {
 
 	Code, Message string // of the first error
 	Position      int
+	Where         string // the routines that were running
 	Fatal         bool
 }
 

@@ -53,15 +53,28 @@ func (p *pattern) matchesStatement(s *corpus.Statement) bool {
 	return p == nil || p.compiled.MatchString(s.SQL)
 }
 
-// dependsOnRows matches the errors that views, policies, triggers and routines raise for some rows.
-var dependsOnRows = regexp.MustCompile(`^(24|27|44|P0|42501 new row|42703 record ".*" has no field|42804 column ".*" is not of )`)
+// raisedForSomeRows matches the errors that views, policies, triggers and routines raise for some rows.
+var raisedForSomeRows = regexp.MustCompile(`^(24|27|44|P0|42501 new row|42804 column ".*" is not of )`)
+
+// resolutionCodes are the errors for a missing column, function or operator, and for a wrong type.
+var resolutionCodes = []string{"42703", "42883", "42804", "42846"}
+
+// runningFunction matches the context of an error in a call, but not in the compilation, of PL/pgSQL.
+var runningFunction = regexp.MustCompile(`(?m)^PL/pgSQL function `)
+
+// dependsOnRows reports whether a statement could have avoided its error on other rows. PL/pgSQL
+// resolves the names and types of a statement only when a call reaches it.
+func dependsOnRows(r *wire.Response) bool {
+	isResolvedLate := slices.Contains(resolutionCodes, r.Code) && runningFunction.MatchString(r.Where)
+	return isResolvedLate || excuse.RowError(r.Code, r.Message) || raisedForSomeRows.MatchString(outcome(r))
+}
 
 // allows reports whether a response has the expected outcome. A nil pattern stands for success.
 func (e *entry) allows(expected *pattern, r *wire.Response) bool {
 	if expected != nil {
 		return expected.compiled.MatchString(outcome(r))
 	}
-	return r.Code == "" || e.AnyRows && (excuse.RowError(r.Code, r.Message) || dependsOnRows.MatchString(outcome(r)))
+	return r.Code == "" || e.AnyRows && dependsOnRows(r)
 }
 
 type entryLists struct{ Unspecified, Postgres []entry }

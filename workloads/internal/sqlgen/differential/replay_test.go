@@ -99,6 +99,19 @@ func TestUnspecifiedResultsAreListed(t *testing.T) {
 	got := e.Steps[len(e.Steps)-1].Got
 	got.Code, got.Message = "42804", `column "v" is not of tsvector type`
 	wantMismatches(t, builtIn(), e, 0)
+	got.Code, got.Message = "42883", "operator does not exist: text % integer"
+	wantMismatches(t, builtIn(), e, 1)
+	got.Where = `compilation of PL/pgSQL function "adjust" near line 1`
+	wantMismatches(t, builtIn(), e, 1)
+	got.Where = "PL/pgSQL function adjust() line 1 at assignment"
+	wantMismatches(t, builtIn(), e, 0)
+	got.Code, got.Message = "42501", "permission denied for table t"
+	wantMismatches(t, builtIn(), e, 1)
+
+	wantMismatches(t, builtIn(), recordScript(t, "CREATE TABLE c (d int8 CHECK (d::int4 > NULL))", "INSERT INTO c VALUES (2147483648)"), 0)
+	e = recordScript(t, "CREATE TABLE c (d int8 CHECK (d::int4 > 0), e int8 CHECK (e > NULL))", "INSERT INTO c VALUES (2147483648)")
+	*e.Steps[len(e.Steps)-1].Got = wire.Response{Tag: "INSERT 0 1"}
+	wantMismatches(t, builtIn(), e, 1)
 
 	e = recordScript(t, "CREATE FUNCTION shift() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN IF pg_trigger_depth() = 1 THEN UPDATE t SET k = k + 9 WHERE k = OLD.k; END IF; RETURN NEW; END $$",
 		"CREATE TRIGGER a AFTER UPDATE ON t FOR EACH ROW EXECUTE FUNCTION shift()", "UPDATE t SET v = 'x'")
