@@ -71,6 +71,9 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	wantMismatches(t, ref, recordScript(t, "CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'",
 		"CREATE TRIGGER a BEFORE UPDATE ON t FOR EACH ROW WHEN (old.k > 'missing'::regtype) EXECUTE FUNCTION pass()"), 0)
 	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u AS SELECT ' +nan'::float8 AS x", "CREATE VIEW w AS SELECT 1 AS one FROM u WHERE x > 1", "SELECT * FROM w"), 0)
+	// PostgreSQL checks an unchanged key of a row that the transaction has written before.
+	wantMismatches(t, ref, recordScript(t, "CREATE TABLE c (id int4 PRIMARY KEY, k int4)", "INSERT INTO c VALUES (1, 7)", "ALTER TABLE c ADD FOREIGN KEY (k) REFERENCES t NOT VALID",
+		"BEGIN", "UPDATE c SET id = 1", "INSERT INTO c VALUES (1) ON CONFLICT (id) DO UPDATE SET id = 1", "ROLLBACK"), 0)
 	// Each side deletes one row, but not the same one.
 	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u (q tsquery)", "INSERT INTO u VALUES ('x'), ('a & b') RETURNING q", "DELETE FROM u WHERE q <= 'b'", "TABLE u"), 0)
 	// Only PostgreSQL accepts the second statement, and no rollback takes its effect back.
