@@ -26,13 +26,20 @@ func (r *Replica) rearm(draw bool) {
 	}
 }
 
-// tickElection counts one tick without a leader. Peers ignore whoever asks before
-// they have missed ElectionTicks themselves, hence the target lies above that; a
-// drawn part of a tick keeps replicas whose ticks coincide apart.
+// tickElection counts one tick without a leader. At the election time-out a voter campaigns, and
+// any other replica wakes the voters. The time-out exceeds ElectionTicks, since peers refuse their
+// votes until then. A random part of a tick separates the campaigns of replicas that tick together.
 func (r *Replica) tickElection() {
 	e := &r.election
 	e.elapsed++
-	if e.elapsed < e.target || e.timer != 0 || !mayHoldLease(r.self) { // who does not vote does not stand
+	if e.elapsed < e.target || e.timer != 0 {
+		return
+	}
+	if !mayHoldLease(r.self) {
+		// The count continues, because Silent needs it.
+		if e.elapsed%e.target == 0 {
+			r.wakeVoters()
+		}
 		return
 	}
 	d := time.Duration(e.rand.Int64N(int64(r.cfg.Tunables.Tick)))

@@ -20,7 +20,7 @@ type Message struct {
 	// Quiesce marks a heartbeat by which the leader says that nothing is left to
 	// do: a follower at exactly its term and commit index goes to sleep with it.
 	Quiesce bool
-	// Wake carries no raft message: a follower that woke asks the leader to.
+	// Wake carries no raft message: the sender asks a quiesced replica to wake.
 	Wake bool
 	// Absent carries no raft message: the sender's store has no such replica.
 	Absent bool

@@ -81,7 +81,7 @@ func newClusterOn(tb testing.TB, n int, cfg sim.Config, disks disk.Config) *clus
 
 // newClusterOf is newClusterOn with a range between any two of the keys.
 func newClusterOf(tb testing.TB, n int, cfg sim.Config, disks disk.Config, splits ...string) *cluster {
-	c := &cluster{tb: tb, sim: sim.New(cfg), cut: map[[2]kv.NodeID]bool{}, tell: func(string, ...any) {}}
+	var descs []*kv.RangeDescriptor
 	for i := 0; i <= len(splits); i++ {
 		d := &kv.RangeDescriptor{RangeID: kv.RangeID(i + 1), StartKey: keys.Min, EndKey: keys.Max, NextReplicaID: kv.ReplicaID(n + 1), Generation: 1}
 		if i > 0 {
@@ -93,8 +93,14 @@ func newClusterOf(tb testing.TB, n int, cfg sim.Config, disks disk.Config, split
 		for i := 1; i <= n; i++ {
 			d.Replicas = append(d.Replicas, kv.ReplicaDescriptor{NodeID: kv.NodeID(i), StoreID: kv.StoreID(i), ReplicaID: kv.ReplicaID(i)})
 		}
-		c.descs = append(c.descs, d)
+		descs = append(descs, d)
 	}
+	return newClusterWith(tb, n, cfg, disks, descs)
+}
+
+// newClusterWith boots n nodes that hold the given ranges.
+func newClusterWith(tb testing.TB, n int, cfg sim.Config, disks disk.Config, descs []*kv.RangeDescriptor) *cluster {
+	c := &cluster{tb: tb, sim: sim.New(cfg), descs: descs, cut: map[[2]kv.NodeID]bool{}, tell: func(string, ...any) {}}
 	for i := 1; i <= n; i++ {
 		nd := &node{c: c, id: kv.NodeID(i)}
 		name := fmt.Sprintf("n%d", i)

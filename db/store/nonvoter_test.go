@@ -1,0 +1,60 @@
+package store
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"simulacrum/db/keys"
+	"simulacrum/db/kv"
+	"simulacrum/db/replica"
+	"simulacrum/sim"
+	"simulacrum/sim/disk"
+)
+
+// A non-voter can have the last entry without knowing that it is committed. The leader quiesces all
+// the same, and the non-voter cannot campaign, so it must wake the range to catch up.
+func TestNonVoterWakesQuiescedRange(t *testing.T) {
+	for _, restart := range []bool{false, true} {
+		t.Run(fmt.Sprintf("restart=%t", restart), func(t *testing.T) {
+			c := newClusterWithNonVoter(t)
+			nonVoter := c.node(4)
+			c.do(put("a", "1"))
+			leader := c.leader().store.Replica(1)
+			c.until(time.Minute, func() bool { return leader.Quiesced() && nonVoter.store.Replica(1).Quiesced() })
+
+			committed := c.leader().lastIndex()
+			c.hold = func(_, to kv.NodeID, m *replica.Message) bool { return to == nonVoter.id && m.Raft.Commit > committed }
+			c.do(put("a", "2"))
+			c.until(time.Minute, leader.Quiesced)
+			c.run(10 * linkDelay) // the last heartbeat is lost too
+			last := c.leader().lastIndex()
+			applied := func() uint64 { return nonVoter.store.Replica(1).State().AppliedIndex }
+			if nonVoter.lastIndex() != last || applied() == last {
+				t.Fatalf("the non-voter does not have an unapplied last entry\n%s", c)
+			}
+
+			c.hold = nil
+			if restart {
+				nonVoter.kill(false)
+				nonVoter.start(false)
+				nonVoter.await()
+			}
+			c.until(time.Minute, func() bool { return applied() == last && nonVoter.store.Replica(1).Quiesced() })
+			if c.leader().store.Replica(1) != leader || c.leader().lastIndex() != last {
+				t.Errorf("waking the range caused an election\n%s", c)
+			}
+		})
+	}
+}
+
+// newClusterWithNonVoter boots one range with voters on n1 to n3 and a non-voter on n4.
+func newClusterWithNonVoter(t *testing.T) *cluster {
+	d := &kv.RangeDescriptor{RangeID: 1, StartKey: keys.Min, EndKey: keys.Max, NextReplicaID: 5, Generation: 1}
+	for i, typ := range []kv.ReplicaType{kv.VoterFull, kv.VoterFull, kv.VoterFull, kv.NonVoter} {
+		id := i + 1
+		d.Replicas = append(d.Replicas, kv.ReplicaDescriptor{NodeID: kv.NodeID(id), StoreID: kv.StoreID(id), ReplicaID: kv.ReplicaID(id), Type: typ})
+	}
+	knobs := map[string]int64{"raft.quiesce.ticks": 2}
+	return newClusterWith(t, 4, sim.Config{Seed: 1, Knobs: knobs}, disk.Config{}, []*kv.RangeDescriptor{d})
+}
