@@ -48,6 +48,25 @@ func TestNonVoterWakesQuiescedRange(t *testing.T) {
 	}
 }
 
+// The followers pass on what a non-voter cannot send to the leader. If only they woke, they would
+// miss the leader's heartbeats and elect another.
+func TestNonVoterCutFromLeaderCausesNoElection(t *testing.T) {
+	c := newClusterWithNonVoter(t)
+	c.do(put("a", "1"))
+	leader, nonVoter := c.leader(), c.node(4)
+	c.until(time.Minute, leader.store.Replica(1).Quiesced)
+	last := leader.lastIndex()
+	c.cut[[2]kv.NodeID{leader.id, nonVoter.id}] = true
+	c.cut[[2]kv.NodeID{nonVoter.id, leader.id}] = true
+	nonVoter.kill(false)
+	nonVoter.start(false)
+	nonVoter.await()
+	c.run(5 * time.Minute)
+	if c.leader() != leader || leader.lastIndex() != last {
+		t.Errorf("there was an election\n%s", c)
+	}
+}
+
 // newClusterWithNonVoter boots one range with voters on n1 to n3 and a non-voter on n4.
 func newClusterWithNonVoter(t *testing.T) *cluster {
 	d := &kv.RangeDescriptor{RangeID: 1, StartKey: keys.Min, EndKey: keys.Max, NextReplicaID: 5, Generation: 1}

@@ -317,7 +317,7 @@ func (s *Session) SetDefaults(list [][2]string) error {
 				continue
 			}
 			if v := lookup(p[0]); v != nil && v.partial {
-				_, _ = v.apply(s, v.initial) // it is valid
+				_, _ = v.apply(s, v.initial) // the initial value is always valid
 			}
 			if err := s.Set(p[0], &p[1], false); err != nil {
 				return err
