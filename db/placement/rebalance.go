@@ -35,6 +35,9 @@ func (c *Cluster) rebalance(r *Range, rng *rand.Rand, pinned kv.StoreID) Decisio
 	if len(s.better) > 0 {
 		return s.decide(v.choose(s.better, rng), rng)
 	}
+	if len(s.lighter) == 0 {
+		s.lighter = s.lastResort
+	}
 	// Ranges that wait for a third node stay together, or the cluster would depend on both nodes.
 	voters, _ := v.count(Voter, (*replica).current)
 	if len(s.lighter) > 0 && (voters > 1 || r.Config.NumVoters() < 3) {
@@ -56,6 +59,8 @@ type search struct {
 
 	better  []option // by score
 	lighter []option // that relieve a store; only relief of a nearly full disk may cost diversity
+	// lastResort relieve a nearly full disk, but the range survives no failure while they run.
+	lastResort []option
 }
 
 func (s *search) prepare() {
@@ -124,8 +129,20 @@ func (s *search) consider(target int) {
 		case held || len(s.better) > 0:
 		case way == 0 && s.relieves(&o) && s.safeMove(k, target),
 			way > 0 && sameViolations && s.nearlyFull(r) && s.relieves(&o) && o.dim == Bytes && s.safeMove(k, target):
-			s.lighter = append(s.lighter, o)
+			s.addLighter(o)
 		}
+	}
+}
+
+// addLighter records a move that relieves a store. If the move stays within a node although other
+// nodes could take the voter, balance does not justify its risk, and only a nearly full disk may.
+func (s *search) addLighter(o option) {
+	r := &s.set[o.source]
+	switch _, isRisky := s.needsSpare(r, o.target); {
+	case !isRisky:
+		s.lighter = append(s.lighter, o)
+	case s.nearlyFull(r) && o.dim == Bytes:
+		s.lastResort = append(s.lastResort, o)
 	}
 }
 

@@ -70,12 +70,13 @@ func (v *view) restless() bool {
 	return busy || slices.ContainsFunc(v.replicas, func(r replica) bool { return !r.current() || r.status.leaves() })
 }
 
-// towards is the set of replicas one step nearer to that of the left neighbour, the same
-// set if it is equal already, and nil if a step is needed that is not possible. Since no
-// replica is silent or behind, and all voters of the left one come before others
-// leave, a quorum is never at risk.
+// towards returns the replicas after one step towards the left neighbour's stores. It returns the
+// same set if they are equal already, and nil if a necessary step is impossible. The quorum is not
+// at risk, because every replica is current, and a move within a node uses a spare node if there is one.
 func (v *view) towards(left *view) []replica {
 	after := slices.Clone(v.replicas)
+	var detour []replica
+	postponed := false
 	for _, l := range left.replicas {
 		is := v.roleOn(l.id)
 		if is == l.role {
@@ -85,6 +86,15 @@ func (v *view) towards(left *view) []replica {
 		if is == None && v.asTarget(l.store, l.role, source, v.c.Settings.FullRepair) != NotExcluded {
 			return nil
 		}
+		if is == None && source != nil {
+			if spare, needed := v.needsSpare(source, l.store); needed {
+				postponed = true
+				if spare >= 0 {
+					detour = v.replaced(source, spare)
+				}
+				continue // another step may take the voter off its node anyway
+			}
+		}
 		if source != nil {
 			if is == None {
 				after = without(after, source)
@@ -93,6 +103,9 @@ func (v *view) towards(left *view) []replica {
 			}
 		}
 		return v.place(after, l.store, l.role)
+	}
+	if postponed {
+		return detour
 	}
 	for _, r := range v.replicas {
 		if left.roleOn(r.id) == None {
