@@ -59,7 +59,8 @@ type search struct {
 
 	better  []option // by score
 	lighter []option // that relieve a store; only relief of a nearly full disk may cost diversity
-	// lastResort relieve a nearly full disk, but the range survives no failure while they run.
+	// lastResort are moves within a node that relieve a nearly full disk. They are used only if
+	// lighter is empty, because the range tolerates no failure during such a move.
 	lastResort []option
 }
 
@@ -134,8 +135,8 @@ func (s *search) consider(target int) {
 	}
 }
 
-// addLighter records a move that relieves a store. If the move stays within a node although other
-// nodes could take the voter, balance does not justify its risk, and only a nearly full disk may.
+// addLighter records a move that relieves a store. A move within a node that should use a spare
+// node is dropped, unless it frees space on a nearly full disk.
 func (s *search) addLighter(o option) {
 	r := &s.set[o.source]
 	switch _, isRisky := s.needsSpare(r, o.target); {

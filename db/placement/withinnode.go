@@ -4,7 +4,7 @@ import "slices"
 
 // needsSpare reports whether a voter should avoid a move to the target, because that is on its own
 // node and another node is as good a place. A move within a node removes before it adds. If at most
-// two voters remain, the loss of either loses the range for good.
+// two voters remain, the loss of either makes the range permanently unavailable.
 //
 // spare is a store of such a node. It is -1 if none can take the voter now.
 func (v *view) needsSpare(source *replica, target int) (spare int, needed bool) {

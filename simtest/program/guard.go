@@ -85,7 +85,7 @@ var guards = struct {
 	running map[*guest.Progress]*watched
 	started bool
 	pipe    io.Writer    // to the guard, or nil
-	ticks   *time.Ticker // paces look
+	ticks   *time.Ticker // schedules the calls of look
 	// reported is the limit in the last line for the guard.
 	reported time.Duration
 }{running: map[*guest.Progress]*watched{}}

@@ -69,7 +69,7 @@ type Session struct {
 
 // value is the value of a variable. The zero value stands for the variable's default.
 type value struct {
-	input string // as the client wrote it, unless that is partial; applying it again gives the same result
+	input string // as the client wrote it, or as shown for a partial variable; applying it again gives the same result
 	shown string // as SHOW prints it
 	isSet bool
 }
