@@ -65,9 +65,9 @@ func (f atomicFunc) wrapper() string {
 
 // wrap renames the assembly function, so that a wrapper can take its name.
 func (f atomicFunc) wrap(wrapper string) []edit {
-	declaration := f.name() + f.signature + "\n"
 	return []edit{
-		{"sync/atomic/asm.s", "TEXT ·" + f.name() + "(SB)", "TEXT ·sim" + f.name() + "(SB)"},
-		{f.file(), "func " + declaration, "func sim" + declaration + "\n" + wrapper},
+		replace("sync/atomic/asm.s", "TEXT ·"+f.name()+"(SB)", "TEXT ·sim"+f.name()+"(SB)"),
+		rename(f.file(), f.name(), "sim"+f.name()),
+		declare(f.file(), wrapper),
 	}
 }

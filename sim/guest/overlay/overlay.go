@@ -3,7 +3,7 @@
 // sync has one goroutine wait.
 //
 //	std    files that are added to packages of the standard library
-//	edits  places in its own files that are changed, found by their text
+//	edits  places in its own files that are changed, found by their declarations or their text
 //	race   files for builds with the race detector; compiler has those of their compiler
 //	lib    files that are added to copies of libraries which know nothing of WebAssembly
 //
@@ -11,10 +11,11 @@
 // stream of its own, which its parent seeds, and nothing is drawn for output, allocations or garbage
 // collection. No choice depends on an address, a line number or the size of a frame.
 //
-// A new version of Go may move the text of an edit: then Standard says which, and the version that it was written for.
+// The edits exist for the [Releases] of Go. Package simtest/program/build turns to [Toolchain] for others.
 package overlay
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"embed"
 	"encoding/hex"
@@ -29,67 +30,48 @@ import (
 //go:embed std lib race compiler
 var added embed.FS
 
-// WrittenFor is the version of Go in which all edits were looked at.
-const WrittenFor = "go1.26"
-
-// edit replaces a text in a file of the standard library. It must occur once, except for mapWrite
-// and allocation.
-type edit struct{ file, old, new string }
-
+// edits returns the changes to the standard library, for all releases.
 func edits() []edit {
-	return slices.Concat(systemEdits(), schedulerEdits(), signalEdits(), []edit{
-		{"net/net_fake.go", "\tif raddr != nil && ctrlCtxFn != nil {\n\t\treturn nil, os.NewSyscallError(\"socket\", syscall.ENOTSUP)\n\t}\n",
-			"\tif family != syscall.AF_UNIX {\n\t\treturn simSocket(ctx, net, family, sotype, ipv6only, laddr, raddr, ctrlCtxFn)\n\t}\n" +
-				"\tif err := simUnixNames(laddr, raddr); err != nil {\n\t\treturn nil, err\n\t}\n"},
-		{"net/fd_fake.go", "\t\tnetfd.Close()\n\t\treturn nil, err\n\t}\n", "\t\tnetfd.Close()\n\t\treturn nil, err\n\t}\n\tsimNames(netfd)\n"},
-		{"net/sockopt_fake.go", "func setKeepAlive(fd *netFD, keepalive bool) error {\n\treturn syscall.ENOPROTOOPT", "func setKeepAlive(fd *netFD, keepalive bool) error {\n\treturn nil"},
-		{"net/tcpsockopt_stub.go", "func setNoDelay(fd *netFD, noDelay bool) error {\n\treturn syscall.ENOPROTOOPT", "func setNoDelay(fd *netFD, noDelay bool) error {\n\treturn nil"},
-		{"net/tcpsockopt_stub.go", "func setKeepAliveIdle(fd *netFD, d time.Duration) error {\n\treturn syscall.ENOPROTOOPT", "func setKeepAliveIdle(fd *netFD, d time.Duration) error {\n\treturn nil"},
-		{"net/tcpsockopt_stub.go", "func setKeepAliveInterval(fd *netFD, d time.Duration) error {\n\treturn syscall.ENOPROTOOPT", "func setKeepAliveInterval(fd *netFD, d time.Duration) error {\n\treturn nil"},
-		// The simulator learns of a handler's panic from standard error, wherever the server logs it.
-		{"net/http/server.go", "\t\t\tc.server.logf(\"http: panic serving", "\t\t\tsimHandlerPanic(c.server, c.remoteAddr, err, buf)\n\t\t\tc.server.logf(\"http: panic serving"},
-		{"net/http/h2_bundle.go", "\t\t\t\tsc.logf(\"http2: panic serving", "\t\t\t\tsimHandlerPanic(sc.hs, sc.remoteAddrStr, e, buf)\n\t\t\t\tsc.logf(\"http2: panic serving"},
-		{"internal/poll/fd_fsync_posix.go", "\treturn ignoringEINTR(func() error {\n\t\treturn syscall.Fsync(fd.Sysfd)\n\t})\n", "\t_ = syscall.Fsync\n\treturn simSync(fd.Sysfd)\n"},
+	return slices.Concat(systemEdits(), schedulerEdits(), signalEdits(), handlerEdits(), []edit{
+		replace("net/net_fake.go", "\tif raddr != nil && ctrlCtxFn != nil {\n\t\treturn nil, os.NewSyscallError(\"socket\", syscall.ENOTSUP)\n\t}\n",
+			"\tif family != syscall.AF_UNIX {\n\t\treturn simSocket(ctx, net, family, sotype, ipv6only, laddr, raddr, ctrlCtxFn)\n\t}\n"+
+				"\tif err := simUnixNames(laddr, raddr); err != nil {\n\t\treturn nil, err\n\t}\n"),
+		before("net/fd_fake.go", "return netfd, nil", "simNames(netfd); ").in("netFD.accept"),
+		replace("internal/poll/fd_fsync_posix.go", "\treturn ignoringEINTR(func() error {\n\t\treturn syscall.Fsync(fd.Sysfd)\n\t})\n", "\t_ = syscall.Fsync\n\treturn simSync(fd.Sysfd)\n"),
 		// The host reads the coverage counters, so the program writes no files and no warning about them.
 		after("runtime/covermeta.go", "\tid := rtcov.AddMeta(p, dlen, hash, pkgpath, pkgid, cmode, cgran)\n", "\tsimCover(p, dlen)\n"),
-		after("internal/coverage/cfile/hooks.go", "func InitHook(istest bool) {\n", "\tif !istest {\n\t\treturn\n\t}\n"),
+		prepend("internal/coverage/cfile/hooks.go", "InitHook", "if !istest { return }"),
 	})
 }
 
+// handlerEdits write the panic of an HTTP handler to standard error, where the simulator looks for
+// it, wherever the server logs it.
+func handlerEdits() []edit {
+	const http2 = `sc.logf("http2: panic serving`
+	return []edit{
+		before("net/http/server.go", `c.server.logf("http: panic serving`, "simHandlerPanic(c.server.ErrorLog, c.remoteAddr, err, buf); "),
+		before("net/http/h2_bundle.go", http2, "simHandlerPanic(sc.hs.ErrorLog, sc.remoteAddrStr, e, buf); ").upTo(go126),
+		before("net/http/internal/http2/server.go", http2, "simHandlerPanic(sc.hs.ErrorLog(), sc.remoteAddrStr, e, buf); ").since(go127),
+	}
+}
+
 // Standard returns the changed and added files of the standard library, by their names below
-// GOROOT/src. read returns an original file, and version is that of the library.
+// GOROOT/src. read returns an original file, and version is that of the library. If edits do not fit,
+// the error is a *MisfitError.
 func Standard(version string, read func(name string) ([]byte, error)) (map[string][]byte, error) {
 	files, err := below("std")
-	if err == nil {
-		files["syscall/sim_errors_wasip1.go"], err = errorTexts(read)
-	}
 	if err != nil {
 		return nil, err
 	}
-	maps.Copy(files, hookFiles())
-	return apply(edits(), files, version, read)
-}
-
-// apply makes the edits in files, to which it adds those that it has to read.
-func apply(edits []edit, files map[string][]byte, version string, read func(name string) ([]byte, error)) (_ map[string][]byte, err error) {
-	for _, e := range edits {
-		text, edited := files[e.file]
-		if !edited {
-			if text, err = read(e.file); err != nil {
-				return nil, misfit(version, e.file, err.Error())
-			}
-		}
-		if n := strings.Count(string(text), e.old); n == 0 || n > 1 && e.old != mapWrite && e.old != allocation {
-			first, _, _ := strings.Cut(strings.TrimSpace(e.old), "\n")
-			return nil, misfit(version, e.file, fmt.Sprintf("what begins with %q stands there %d times, not once", first, n))
-		}
-		files[e.file] = []byte(strings.ReplaceAll(string(text), e.old, e.new))
+	if files["syscall/sim_errors_wasip1.go"], err = errorTexts(read); err != nil {
+		return nil, &MisfitError{version, []string{"syscall: " + err.Error()}}
 	}
-	return files, nil
-}
-
-func misfit(version, file, what string) error {
-	return fmt.Errorf("the standard library of %s is not the one that programs are adapted from (%s.x): %s: %s; build with GOTOOLCHAIN=%s.0, or adapt edits in sim/guest/overlay", version, WrittenFor, file, what, WrittenFor)
+	maps.Copy(files, hookFiles())
+	if nearestRelease(version) != go126 { // HTTP/2 has a package of its own
+		const panics = "sim_wasip1.go"
+		files["net/http/internal/http2/"+panics] = bytes.Replace(files["net/http/"+panics], []byte("package http"), []byte("package http2"), 1)
+	}
+	return apply(edits(), files, version, read)
 }
 
 // Library is a module that needs files of its own to compile for WebAssembly.
@@ -136,8 +118,9 @@ func below(dir string) (map[string][]byte, error) {
 func Digest() (string, error) {
 	h := sha256.New()
 	for _, e := range append(edits(), raceEdits()...) {
-		fmt.Fprintln(h, e.file, e.old, e.new)
+		fmt.Fprintln(h, e)
 	}
+	fmt.Fprintln(h, Experiments())
 	fmt.Fprintln(h, hookFiles()) // package fmt sorts the keys
 	for _, dir := range []string{"race", "std", "lib"} {
 		files, err := below(dir)

@@ -1,16 +1,24 @@
 package overlay
 
 import (
+	"errors"
+	"go/parser"
+	"go/token"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 )
 
-// library reads the standard library with which this test is built.
+// library returns a function that reads the standard library with which this test is built. With an
+// unknown release the test is skipped, since that release builds no guests.
 func library(t *testing.T) func(name string) ([]byte, error) {
+	if !Knows(runtime.Version()) {
+		t.Skipf("guests are not built with %s yet: CONTRIBUTING.md says how to add a release", runtime.Version())
+	}
 	root, err := exec.Command("go", "env", "GOROOT").Output()
 	if err != nil {
 		t.Fatal(err)
@@ -20,29 +28,60 @@ func library(t *testing.T) func(name string) ([]byte, error) {
 	}
 }
 
-// The edits fit the standard library of the Go that runs this test. If they do not, the error says what to adapt.
+// The edits fit the standard library of the Go that runs this test. If they do not, the error says
+// what to adapt.
 func TestFitsThisGo(t *testing.T) {
 	files, err := Standard(runtime.Version(), library(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, e := range edits() {
-		if !strings.Contains(string(files[e.file]), e.new) {
-			t.Errorf("%s lacks an edit", e.file)
+	for name, text := range files {
+		if !strings.HasSuffix(name, ".go") {
+			continue
+		}
+		if _, err := parser.ParseFile(token.NewFileSet(), name, text, parser.SkipObjectResolution); err != nil {
+			t.Error(err)
 		}
 	}
 }
 
-func TestOtherGo(t *testing.T) {
+// One error lists all edits that do not fit.
+func TestMisfits(t *testing.T) {
 	read := library(t)
-	_, err := Standard("go1.99", func(name string) ([]byte, error) {
-		text, err := read(name)
-		return []byte(strings.ReplaceAll(string(text), "func (m *Mutex) Unlock", "func (m *Mutex) Release")), err
-	})
-	for _, part := range []string{"go1.99", "internal/sync/mutex.go", "func (m *Mutex) Unlock", "GOTOOLCHAIN=" + WrittenFor} {
-		if err == nil || !strings.Contains(err.Error(), part) {
-			t.Errorf("the error lacks %q: %v", part, err)
+	changes := strings.NewReplacer("func (m *Mutex) Unlock", "func (m *Mutex) Release", "cheaprandn(", "cheaperrandn(")
+	_, err := Standard(runtime.Version(), func(name string) ([]byte, error) {
+		if name == "os/pipe_wasm.go" {
+			return nil, os.ErrNotExist
 		}
+		text, err := read(name)
+		return []byte(changes.Replace(string(text))), err
+	})
+	misfit, ok := errors.AsType[*MisfitError](err)
+	if !ok {
+		t.Fatalf("the error is %v", err)
+	}
+	for _, want := range []string{
+		"internal/sync/mutex.go: Mutex.Unlock is not declared",
+		"os/pipe_wasm.go: file does not exist",
+		`runtime/select.go: the file has the text that begins with "cheaprandn(" 0 times, not once`,
+	} {
+		if !slices.Contains(misfit.Problems, want) {
+			t.Errorf("the error lacks %q: %v", want, err)
+		}
+	}
+}
+
+func TestKnows(t *testing.T) {
+	for version, want := range map[string]bool{
+		Toolchain(): true, "go1.26.0": true, "go1.27rc1": true, "go1.26.8 X:nodwarf5": true, "go1.27.3-X:nodwarf5": true,
+		"go1.25.9": false, "go1.99.0": false, "devel go1.99-abcdef": false, "": false,
+	} {
+		if Knows(version) != want {
+			t.Errorf("Knows(%q) is not %v", version, want)
+		}
+	}
+	if newest := Releases()[len(Releases())-1]; releaseOf(Toolchain()) != newest {
+		t.Errorf("%s is not of the newest release, %s", Toolchain(), newest)
 	}
 }
 

@@ -24,23 +24,23 @@ func StandardWithRace(version string, read func(name string) ([]byte, error)) (m
 // the other edits.
 func raceEdits() []edit {
 	all := []edit{
-		{"runtime/proc.go", "racegostart(callerpc)", "simRaceGo(newg.goid, callerpc)"},
-		after("runtime/proc.go", "\tsimSpawning()\n", "\tsimRaceEnterSync(sys.GetCallerPC(), sys.GetCallerSP())\n"),
-		{"runtime/malloc.go", `throw("too many address space collisions for -race mode")`, ""},
+		replace("runtime/proc.go", "racegostart(callerpc)", "simRaceGo(newg.goid, callerpc)"),
+		after("runtime/proc.go", "simSpawning();", " simRaceEnterSync(sys.GetCallerPC(), sys.GetCallerSP());").in("newproc"),
+		replace("runtime/malloc.go", `throw("too many address space collisions for -race mode")`, ""),
 		// The exit is the one host call that does not empty the log.
 		after("runtime/proc.go", "\trunExitHooks(exitCode)\n", "\tsimRaceFlush()\n"),
 		// Package testing writes done without a lock, so that a late call of Log is a race. Its next
 		// lock would order the two, so other goroutines run first.
 		after("testing/testing.go", "\t\tt.done = true", "; runtime.Gosched()"),
-		{"sync/atomic/asm.s", "//go:build !race\n", ""},
+		replace("sync/atomic/asm.s", "//go:build !race\n", ""),
 		after("sync/atomic/doc_64.go", "package atomic\n", "import \"unsafe\"\n"),
 	}
 	for _, name := range []string{"Read", "Write", "Pread", "Pwrite"} {
-		all = append(all, edit{"syscall/fs_wasip1.go", "func " + name + "(", "func simUnchecked" + name + "("})
+		all = append(all, rename("syscall/fs_wasip1.go", name, "simUnchecked"+name))
 	}
 	for _, f := range atomicFuncs() {
 		if f.hasPoint() {
-			all = append(all, edit{f.file(), f.wrapper(), f.raceWrapper()})
+			all = append(all, replace(f.file(), f.wrapper(), f.raceWrapper()))
 		} else {
 			all = append(all, f.wrap(f.raceWrapper())...)
 		}
@@ -79,6 +79,6 @@ func RaceCompiler(version string, read func(name string) ([]byte, error)) (map[s
 		files["cmd/compile/internal/ssa/rewrite"+arch+".go"] = fmt.Appendf(nil,
 			"package ssa\n\nvar rewriteValue%[1]s valueRewriter\nvar rewriteBlock%[1]s blockRewriter\n", arch)
 	}
-	check := edit{"cmd/compile/internal/base/flag.go", "Flag.Race && !platform.RaceDetectorSupported(buildcfg.GOOS, buildcfg.GOARCH)", "false"}
+	check := replace("cmd/compile/internal/base/flag.go", "Flag.Race && !platform.RaceDetectorSupported(buildcfg.GOOS, buildcfg.GOARCH)", "false")
 	return apply([]edit{check}, files, version, read)
 }
