@@ -97,10 +97,10 @@ func cache() string {
 	return filepath.Join(dir, "simulacrum")
 }
 
-// place is the file of a package's module.
+// place returns the file of a package's module. Each version of Go gets its own.
 func place(spec *Program) (string, error) {
 	patches, err := overlay.Digest()
-	sum := sha256.Sum256([]byte(spec.buildKey() + "\n" + patches))
+	sum := sha256.Sum256([]byte(spec.buildKey() + "\n" + patches + build.GoVersion()))
 	return filepath.Join(cache(), "programs", hex.EncodeToString(sum[:8])+".wasm"), err
 }
 

@@ -3,6 +3,7 @@ package run
 import (
 	"fmt"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"unicode"
@@ -58,17 +59,18 @@ func NewOrigin(r *Result, build spec.Build) *spec.Origin {
 }
 
 // CurrentBuild returns the build of this executable with the given guest modules. source is a folder
-// of the guests' code, or "". A file that cannot be read gets an empty hash.
+// of the guests' code, or "". A file that cannot be read gets an empty hash and toolchain.
 func CurrentBuild(source string, guests ...string) spec.Build {
 	commit := buildinfo.OwnCommit()
 	if source != "" {
 		commit = buildinfo.CommitOf(source)
 	}
-	b := spec.Build{Commit: commit.Hash, Modified: commit.Modified}
+	b := spec.Build{Commit: commit.Hash, Modified: commit.Modified, Toolchain: runtime.Version()}
 	b.Executable, _ = buildinfo.Executable()
 	for _, module := range guests {
 		hash, _ := buildinfo.HashFile(module)
 		b.Guests = append(b.Guests, hash)
+		b.GuestToolchains = append(b.GuestToolchains, buildinfo.GuestToolchain(module))
 	}
 	return b
 }

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/BurntSushi/toml"
@@ -44,9 +45,13 @@ type Build struct {
 	Modified   bool     `toml:"modified,omitempty" json:"modified,omitempty"` // there were local changes
 	Executable string   `toml:"executable,omitempty" json:"executable,omitempty"`
 	Guests     []string `toml:"guests,omitempty" json:"guests,omitempty"`
+	// Toolchain is the version of Go that compiled the executable. GuestToolchains has one for each
+	// of Guests. A guest's schedule depends on it, since the standard library is part of the guest.
+	Toolchain       string   `toml:"toolchain,omitempty" json:"toolchain,omitempty"`
+	GuestToolchains []string `toml:"guest-toolchains,omitempty" json:"guest_toolchains,omitempty"`
 }
 
-// String returns the hashes and the commit.
+// String returns the hashes, the commit, and the toolchains.
 func (b Build) String() string {
 	if b.Executable == "" {
 		return "unknown"
@@ -57,6 +62,9 @@ func (b Build) String() string {
 		text += " (commit " + b.Commit + " with local changes)"
 	case b.Commit != "":
 		text += " (commit " + b.Commit + ")"
+	}
+	if b.Toolchain != "" {
+		text += " with " + strings.Join(slices.Compact(append([]string{b.Toolchain}, b.GuestToolchains...)), "+")
 	}
 	return text
 }

@@ -1,18 +1,15 @@
 package build
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 
 	"simulacrum/internal/status"
 	"simulacrum/sim/guest/overlay"
@@ -80,10 +77,11 @@ func (p Program) build(c *compilation) error {
 	if p.Race {
 		name, library = "std-race", overlay.StandardWithRace
 	}
-	_, replaced, err := g.patchRoot(name, library)
+	replaced, err := g.prepareToolchain(name, library, p.Log)
 	if err != nil {
 		return err
 	}
+	g.experiments = strings.TrimPrefix(g.experiments+","+overlay.Experiments(), ",")
 	c.gocmd, c.scratch, c.target, c.tags, c.standard, c.linux = g, scratch, target, p.Tags, replaced, map[string]bool{}
 	c.cover, c.coverPackages = p.Cover, p.CoverPackages
 	if p.Race {
@@ -112,7 +110,7 @@ func Packages(pattern, tags string) ([]string, error) {
 	return strings.Fields(out), err
 }
 
-// fetch makes a module that has a package of another.
+// fetch creates a module that requires the package of another, and returns its folder.
 func fetch(scratch, name, version string, tests bool) (dir string, err error) {
 	defer status.Begin("downloading " + name + "@" + version).End()
 	dir = filepath.Join(scratch, "module")
@@ -121,6 +119,10 @@ func fetch(scratch, name, version string, tests bool) (dir string, err error) {
 	}
 	g := &gocmd{dir: dir, env: []string{"GOWORK=off"}, host: true}
 	if _, err := g.run("mod", "init", "example.test/scratch"); err != nil {
+		return "", err
+	}
+	// The module is to require no newer Go than its packages do, so that another toolchain can build it.
+	if _, err := g.run("mod", "edit", "-go="+strings.TrimPrefix(overlay.Releases()[0], "go")+".0"); err != nil {
 		return "", err
 	}
 	if _, err := g.run("get", fmt.Sprint("-t=", tests), name+"@"+version); err != nil {
@@ -170,105 +172,3 @@ type moduleVersion struct{ Path, Version string }
 
 // String is the form that go mod edit takes.
 func (m moduleVersion) String() string { return strings.TrimSuffix(m.Path+"@"+m.Version, "@") }
-
-// gocmd runs the go command for one module.
-type gocmd struct {
-	dir  string
-	env  []string
-	host bool // for this machine, not for the simulator
-
-	root, version string // of the standard library
-	cache         string // of modules
-	mod, work     string // files; work "": there is no workspace
-
-	syscallNames nameSet // that the simulator implements
-}
-
-func (g *gocmd) run(args ...string) (string, error) {
-	c := exec.Command("go", args...)
-	c.Dir = g.dir
-	c.Env = append(os.Environ(), g.env...)
-	if !g.host {
-		c.Env = append(c.Env, "GOOS=wasip1", "GOARCH=wasm", "CGO_ENABLED=0")
-	}
-	var out, errs bytes.Buffer
-	c.Stdout, c.Stderr = &out, &errs
-	err := c.Run()
-	var ended *exec.ExitError
-	if errors.As(err, &ended) {
-		return out.String(), errors.New(strings.TrimSpace(errs.String()))
-	} else if err != nil {
-		return "", fmt.Errorf("the go command: %w; install Go, and have it in PATH", err)
-	}
-	return out.String(), nil
-}
-
-// look asks which Go and which module there is.
-func (g *gocmd) look() error {
-	out, err := g.run("env", "-json", "GOROOT", "GOVERSION", "GOMOD", "GOWORK", "GOMODCACHE")
-	if err != nil {
-		return err
-	}
-	var e struct{ GOROOT, GOVERSION, GOMOD, GOWORK, GOMODCACHE string }
-	if err := json.Unmarshal([]byte(out), &e); err != nil {
-		return err
-	}
-	g.root, g.version, g.mod, g.cache = e.GOROOT, e.GOVERSION, e.GOMOD, e.GOMODCACHE
-	if e.GOWORK != "off" {
-		g.work = e.GOWORK
-	}
-	if g.mod == "" || g.mod == os.DevNull {
-		return errors.New("there is no go.mod in this folder or above it: run it in the program's module, or name a package with its version")
-	}
-	return nil
-}
-
-// rootPatch returns changed files of GOROOT/src, as overlay.Standard does.
-type rootPatch func(version string, read func(name string) ([]byte, error)) (map[string][]byte, error)
-
-// patchedRoot is the result of a rootPatch, with the generated declarations.
-type patchedRoot struct {
-	files        map[string][]byte
-	syscallNames nameSet
-}
-
-// patchedRoots holds a patchedRoot by the patch's name, GOROOT and version. simulate test builds
-// many packages in one process.
-var patchedRoots sync.Map
-
-// patchedFiles returns the files of a patch, which the caller must not change.
-func (g *gocmd) patchedFiles(name string, patch rootPatch) (map[string][]byte, error) {
-	key := [...]string{name, g.root, g.version}
-	if known, ok := patchedRoots.Load(key); ok {
-		g.syscallNames = known.(patchedRoot).syscallNames
-		return known.(patchedRoot).files, nil
-	}
-	files, err := patch(g.version, func(name string) ([]byte, error) {
-		return os.ReadFile(filepath.Join(g.root, "src", filepath.FromSlash(name)))
-	})
-	if err == nil {
-		err = g.completeSyscall(files)
-	}
-	if err == nil {
-		patchedRoots.Store(key, patchedRoot{files, g.syscallNames})
-	}
-	return files, err
-}
-
-// patchRoot writes the files of a patch to a folder in the cache, and returns which they replace.
-func (g *gocmd) patchRoot(name string, patch rootPatch) (dir string, replaced map[string]string, err error) {
-	src := filepath.Join(g.root, "src")
-	files, err := g.patchedFiles(name, patch)
-	if err != nil {
-		return "", nil, err
-	}
-	dir, err = stored(name+"-"+g.version, "", files)
-	if err != nil {
-		return "", nil, err
-	}
-	replaced = map[string]string{}
-	for name := range files {
-		replaced[filepath.Join(src, filepath.FromSlash(name))] = filepath.Join(dir, filepath.FromSlash(name))
-	}
-	return dir, replaced, nil
-}

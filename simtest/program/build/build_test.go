@@ -95,6 +95,9 @@ func sharedFolders(t *testing.T) []string {
 	if err := errors.Join(g.look(), os.MkdirAll(linked, 0o777)); err != nil {
 		t.Fatal(err)
 	}
+	if _, err := g.prepareToolchain("std", overlay.Standard, nil); err != nil {
+		t.Fatal(err)
+	}
 	std, _, err := g.patchRoot("std", overlay.Standard)
 	if err != nil {
 		t.Fatal(err)

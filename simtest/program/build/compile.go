@@ -157,7 +157,7 @@ func (c *compilation) copyModules(known []overlay.Library) (changed bool, err er
 	for _, p := range c.packages {
 		m := p.Module
 		needs := c.linux[p.ImportPath] || len(libraryFiles(p, known)) > 0
-		if !needs || done[m.Path] || !strings.HasPrefix(m.Dir, c.cache+string(filepath.Separator)) {
+		if !needs || done[m.Path] || !c.inModuleCache(m.Dir) {
 			continue
 		}
 		dir, err := copyOf(m)

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 
 	"simulacrum/internal/status"
@@ -24,7 +25,7 @@ func (c *compilation) enableRace(p Program) error {
 }
 
 // raceCompiler returns the path of a compiler that accepts -race. It is built from the source of
-// the installed Go, once for each version.
+// the guest's toolchain, once for each version.
 func (c *compilation) raceCompiler(p Program) (string, error) {
 	dir, replaced, err := c.patchRoot("compiler-"+runtime.GOOS+"-"+runtime.GOARCH, overlay.RaceCompiler)
 	if err != nil {
@@ -44,7 +45,7 @@ func (c *compilation) raceCompiler(p Program) (string, error) {
 	}
 	draft := compiler + "." + filepath.Base(c.scratch)
 	defer os.Remove(draft)
-	host := &gocmd{dir: c.dir, host: true, env: []string{"GOOS=" + runtime.GOOS, "GOARCH=" + runtime.GOARCH}}
+	host := &gocmd{command: c.command, dir: c.dir, host: true, env: append(slices.Clone(c.env), "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH)}
 	if _, err := host.run("build", "-overlay="+list, "-pgo=off", "-buildvcs=false", "-o", draft, "cmd/compile"); err != nil {
 		return "", err
 	}

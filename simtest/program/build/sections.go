@@ -6,10 +6,9 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
-)
 
-// sectionPrefix returns how the content of a custom section begins.
-func sectionPrefix(name string) []byte { return append([]byte{byte(len(name))}, name...) }
+	"simulacrum/internal/buildinfo"
+)
 
 // appendSection adds a custom section with a list to a module, unless the list is empty.
 func appendSection[T any](file, name string, list []T) error {
@@ -20,7 +19,7 @@ func appendSection[T any](file, name string, list []T) error {
 	if err != nil {
 		return err
 	}
-	content := append(sectionPrefix(name), text...)
+	content := append(buildinfo.SectionPrefix(name), text...)
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return err
@@ -31,17 +30,8 @@ func appendSection[T any](file, name string, list []T) error {
 
 // readSection returns the list that appendSection has added to a module, or nil.
 func readSection[T any](module []byte, name string) (list []T) {
-	const headerSize = 8
-	for rest := module[min(headerSize, len(module)):]; len(rest) > 0; {
-		size, n := binary.Uvarint(rest[1:])
-		if n <= 0 || size > uint64(len(rest)-1-n) {
-			break
-		}
-		text, found := bytes.CutPrefix(rest[1+n:][:size], sectionPrefix(name))
-		if found && rest[0] == 0 && json.Unmarshal(text, &list) == nil {
-			return list
-		}
-		rest = rest[1+n+int(size):]
+	if json.Unmarshal(buildinfo.CustomSection(bytes.NewReader(module), name), &list) == nil {
+		return list
 	}
 	return nil
 }
