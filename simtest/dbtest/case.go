@@ -43,7 +43,7 @@ func (x *testCase) execute(inBubble func()) (panicked any) {
 	defer x.driver.stepper.Close()
 	defer func() {
 		panicked = recover()
-		if err, ok := panicked.(error); ok && strings.HasPrefix(err.Error(), "deadlock: main bubble goroutine has exited") {
+		if isLeakPanic(panicked) {
 			// This panic of synctest replaces the test's own, which is the likely cause of the leak.
 			panicked = x.panicked
 			x.leak = cmp.Or(x.leak, fmt.Errorf("goroutines are still running %v after the end of the case: stop them with t.Context or t.Cleanup\n%s", exitTime, x.driver.bubble.Describe()))
@@ -51,6 +51,12 @@ func (x *testCase) execute(inBubble func()) (panicked any) {
 	}()
 	inBubble()
 	return nil
+}
+
+// isLeakPanic reports whether synctest has panicked because blocked goroutines outlived a bubble.
+func isLeakPanic(value any) bool {
+	err, ok := value.(error)
+	return ok && strings.HasPrefix(err.Error(), "deadlock: main bubble goroutine has exited")
 }
 
 // cleanupTB is a *testing.T or a *rapid.T.

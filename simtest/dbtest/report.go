@@ -17,6 +17,9 @@ import (
 	"simulacrum/simtest/run"
 )
 
+// artifactsFlag is the name that go test -artifacts has in a test binary.
+const artifactsFlag = "test.artifacts"
+
 // explainFailure logs the possible causes of the failed case, and stores its run.
 func (s *suite) explainFailure() {
 	t := s.t
@@ -33,7 +36,7 @@ func (s *suite) explainFailure() {
 		t.Logf("dbtest: possible causes:\n%s", strings.TrimSpace(suspects))
 	}
 	parent := "" // without -artifacts, go test would remove its folder at once
-	if f := flag.Lookup("test.artifacts"); f != nil && f.Value.String() == "true" {
+	if f := flag.Lookup(artifactsFlag); f != nil && f.Value.String() == "true" {
 		parent = t.ArtifactDir()
 	}
 	dir, err := os.MkdirTemp(parent, "dbtest-")
