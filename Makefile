@@ -12,7 +12,7 @@ install: ## install simulate
 	go install ./cmd/simulate
 
 quick: ## vet and test what the uncommitted change affects (BASE=main, ALL=1)
-	@go run ./internal/quick -base '$(BASE)' $(if $(ALL),-all=$(ALL))
+	@go run ./internal/tools/quick -base '$(BASE)' $(if $(ALL),-all=$(ALL))
 
 short: ## run the fast tests of every package
 	go test -short ./...
@@ -28,13 +28,13 @@ fmt: ## format the code
 
 vet: ## vet all packages, and check imports, determinism and documents
 	go vet ./...
-	go test ./internal/house
+	go test ./internal/tools/house
 
 sweep: ## run all scenarios (SEEDS=1-3)
 	go run ./cmd/simulate -scenario all -seeds '$(SEEDS)'
 
 mutants: ## check that the database's mutants still apply and compile
-	for dir in patches bugs upgrades; do go run ./internal/mutants -dir internal/mutants/$$dir -check || exit; done
+	for dir in patches bugs upgrades; do go run ./internal/tools/mutants -dir internal/tools/mutants/$$dir -check || exit; done
 
 ci: ## run all checks that a commit must pass; installs missing programs
 	.ci/run

@@ -13,8 +13,8 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/internal/browser"
 	"simulacrum/internal/soak"
+	"simulacrum/internal/tools/browser"
 )
 
 const markup = `</script><img src=x>`

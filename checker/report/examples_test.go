@@ -17,8 +17,8 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/checker/toy"
 	"simulacrum/checker/verify"
-	"simulacrum/internal/browser"
 	"simulacrum/internal/soak"
+	"simulacrum/internal/tools/browser"
 )
 
 // anomalous is the report of a store that serves reads too early, with the events of

@@ -15,8 +15,8 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/internal/browser"
 	"simulacrum/internal/soak"
+	"simulacrum/internal/tools/browser"
 )
 
 // Equal reports give equal bytes, all files are there and none of an earlier report, and the

@@ -10,7 +10,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"simulacrum/internal/browser"
+	"simulacrum/internal/tools/browser"
 )
 
 // These commands make the pictures in docs. The second takes about 25 processor minutes, unless it

@@ -7,7 +7,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"simulacrum/internal/browser"
+	"simulacrum/internal/tools/browser"
 )
 
 // testViewInBrowser drags to the violation of a run, follows its causes, and forks it without the fault.

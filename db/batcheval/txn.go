@@ -96,7 +96,7 @@ func (ev *evaluation) endTxn(q *kv.EndTxnRequest) (kv.Response, error) {
 	}
 	if err != nil {
 		// The coordinator hears of the status with the error: it would not roll back what is
-		// committed, and the locks would stand until they expire (internal/mutants/bugs/refused-and-kept.patch).
+		// committed, and the locks would stand until they expire (internal/tools/mutants/bugs/refused-and-kept.patch).
 		txn.Status = kv.Pending
 	}
 	return &kv.EndTxnResponse{}, err

@@ -187,7 +187,7 @@ func (t *LockTable) Locked(g *LockGuard, k keys.Key, strength kv.LockStrength) (
 
 // AddDiscovered records the replicated locks that evaluation has found, and drops those that
 // conflict with them. They stay listed until the guard is scanned again, even in a full table.
-// Otherwise two requests could evict each other's locks forever (internal/mutants/bugs/forgetful-table.patch).
+// Otherwise two requests could evict each other's locks forever (internal/tools/mutants/bugs/forgetful-table.patch).
 func (t *LockTable) AddDiscovered(g *LockGuard, locks []kv.Lock) {
 	var intent kv.Lock // precedes the other locks of its key
 	for i := range locks {

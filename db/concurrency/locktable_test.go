@@ -244,7 +244,7 @@ func TestLockTableForgets(t *testing.T) {
 }
 
 // Two requests that meet a lock each do not make a full table forget the other's: both
-// wait when they are scanned again (internal/mutants/bugs/forgetful-table.patch).
+// wait when they are scanned again (internal/tools/mutants/bugs/forgetful-table.patch).
 func TestFullTableKeepsWhatWasJustMet(t *testing.T) {
 	lt := LockTable{limit: 1}
 	var guards []*LockGuard

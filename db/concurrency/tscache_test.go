@@ -11,7 +11,7 @@ import (
 	"simulacrum/db/codec"
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
-	"simulacrum/internal/fuzztest"
+	"simulacrum/internal/tools/fuzztest"
 )
 
 func letter(i int) keys.Key { return keys.Key{0x10, 'a' + byte(i)} }

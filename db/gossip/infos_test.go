@@ -13,7 +13,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
-	"simulacrum/internal/fuzztest"
+	"simulacrum/internal/tools/fuzztest"
 )
 
 // anyInfo draws infos of few keys and versions, so that they often meet.

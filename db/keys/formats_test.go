@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"simulacrum/internal/formats"
+	"simulacrum/internal/tools/formats"
 )
 
 func TestFormats(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"simulacrum/db/codec"
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
-	"simulacrum/internal/fuzztest"
 	"simulacrum/internal/soak"
+	"simulacrum/internal/tools/fuzztest"
 )
 
 // oneOfEach lists every concrete request and response, so that a method that is

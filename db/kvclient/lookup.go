@@ -181,7 +181,7 @@ func (o *op) scanMeta(s keys.Span, wait kv.WaitPolicy, visit func([]kv.KeyValue)
 // The entries of one change become visible one after the other. If the right side of a split
 // is there, and the left side not yet, the index has nothing about the keys of the
 // left one. Its descriptor is in an intent, whose resolution needs the transaction record on that
-// left side (internal/mutants/bugs/lost-by-its-neighbours.patch). If the intent is gone, the replicas
+// left side (internal/tools/mutants/bugs/lost-by-its-neighbours.patch). If the intent is gone, the replicas
 // of the next range may have the descriptor (scenario half-an-index).
 func (o *op) readMeta(s keys.Span) *kv.Error {
 	r := o.r

@@ -19,7 +19,7 @@ const tidyFrom = 16
 // minSpans is the number of spans that a set may keep beyond its budget instead of joining
 // different indexes. One span from the catalog to a user's table covers the writes of all tables
 // in between, so a transaction that had read both could never refresh
-// (internal/mutants/bugs/condensed-across-tables.patch).
+// (internal/tools/mutants/bugs/condensed-across-tables.patch).
 // Such a set also keeps its keys of the catalog apart: between them lies the key by which schema
 // changes take turns, so concurrent jobs would keep restarting each other.
 const minSpans = 32
@@ -85,7 +85,7 @@ func (c *spanSet) tidy() {
 // of those is in no range, and holds what has no versions, such as records. Nor are keys of the
 // system joined, such as the records of who is alive: every node writes its own all the time, and
 // a transaction that had to find all of them unchanged would never commit
-// (internal/mutants/bugs/read-too-much.patch). Keys of different indexes are joined only across, when
+// (internal/tools/mutants/bugs/read-too-much.patch). Keys of different indexes are joined only across, when
 // nothing else helps: between them may lie tables that others write, or that are dropped and being cleared.
 func (c *spanSet) halve(across bool) {
 	out := make([]keys.Span, 0, len(c.spans)/2+1)

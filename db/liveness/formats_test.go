@@ -6,7 +6,7 @@ import (
 
 	"simulacrum/db/gossip"
 	"simulacrum/db/hlc"
-	"simulacrum/internal/formats"
+	"simulacrum/internal/tools/formats"
 )
 
 // lastPublished is a Spreader that only keeps the latest value.

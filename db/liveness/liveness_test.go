@@ -13,7 +13,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
-	"simulacrum/internal/fuzztest"
+	"simulacrum/internal/tools/fuzztest"
 	"simulacrum/sim/env"
 )
 

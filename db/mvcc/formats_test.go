@@ -7,7 +7,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
-	"simulacrum/internal/formats"
+	"simulacrum/internal/tools/formats"
 )
 
 func TestFormats(t *testing.T) {

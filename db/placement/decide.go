@@ -28,7 +28,7 @@ func (c *Cluster) Decide(r *Range, rng *rand.Rand) Decision {
 	move := c.Rebalance(r, rng)
 	if move.Action == NoAction || move.Reason.Cause == Uneven {
 		// Moving a lease costs less than moving a replica. A move for balance may also be postponed,
-		// and a lease preference must not wait for it (internal/mutants/bugs/wanted-elsewhere.patch).
+		// and a lease preference must not wait for it (internal/tools/mutants/bugs/wanted-elsewhere.patch).
 		d := c.Lease(r, rng)
 		if d.Action != NoAction && (move.Action == NoAction || move.Reason.Dimension >= Leases || d.Reason.Cause == Preferred) {
 			return d

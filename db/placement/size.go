@@ -57,7 +57,7 @@ func (c *Cluster) Merge(left, right *Range) Decision {
 
 // strays reports whether a range's replicas must move for a reason other than load. A neighbour
 // that was colocated with them now would have to move again
-// (internal/mutants/bugs/followed-astray.patch).
+// (internal/tools/mutants/bugs/followed-astray.patch).
 func (c *Cluster) strays(r *Range) bool {
 	d := c.Decide(r, nil)
 	return len(d.Changes) > 0 && d.Reason.Cause != Uneven

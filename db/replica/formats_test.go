@@ -11,7 +11,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/mvcc"
 	"simulacrum/db/storage"
-	"simulacrum/internal/formats"
+	"simulacrum/internal/tools/formats"
 )
 
 func TestFormats(t *testing.T) {

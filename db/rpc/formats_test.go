@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"simulacrum/db/codec"
-	"simulacrum/internal/formats"
+	"simulacrum/internal/tools/formats"
 	"simulacrum/sim/env"
 )
 

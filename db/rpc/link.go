@@ -121,7 +121,7 @@ func (n *Node) endBackoff(name string) {
 // redial replaces a connection that broke while it was in use. A new one stands after two
 // round trips. Were it dialled only when it is next needed, each heartbeat and each vote would
 // come that much later, and where connections break time and again none would arrive
-// (internal/mutants/bugs/leader-unheard.patch).
+// (internal/tools/mutants/bugs/leader-unheard.patch).
 func (l *link) redial() {
 	n := l.node
 	now := n.e.Mono()

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"simulacrum/db/rules"
-	"simulacrum/internal/fuzztest"
+	"simulacrum/internal/tools/fuzztest"
 	"simulacrum/sim/env"
 )
 

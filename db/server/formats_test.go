@@ -11,7 +11,7 @@ import (
 	"simulacrum/db/sql/pgwire"
 	"simulacrum/db/store"
 	"simulacrum/db/version"
-	"simulacrum/internal/formats"
+	"simulacrum/internal/tools/formats"
 )
 
 func TestFormats(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/db/store"
-	"simulacrum/internal/fuzztest"
+	"simulacrum/internal/tools/fuzztest"
 	"simulacrum/sim/env"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
-	"simulacrum/internal/formats"
+	"simulacrum/internal/tools/formats"
 )
 
 func TestFormats(t *testing.T) {

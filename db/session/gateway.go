@@ -205,7 +205,7 @@ func (g *Gateway) closed(name string) {
 
 // look rolls back the sessions of a disconnected client. A running step may be a commit, so it is
 // not canceled. Its session is checked again later, or the step's locks would never be released
-// (internal/mutants/bugs/gone-in-a-step.patch). A session that has just received a response gets
+// (internal/tools/mutants/bugs/gone-in-a-step.patch). A session that has just received a response gets
 // time to send its next request.
 func (g *Gateway) look(c *client) {
 	c.timer = 0

@@ -11,7 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"simulacrum/db/storage/crypt"
-	"simulacrum/internal/formats"
+	"simulacrum/internal/tools/formats"
 	"simulacrum/sim/env"
 )
 

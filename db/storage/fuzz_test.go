@@ -5,8 +5,8 @@ import (
 	"encoding/binary"
 	"testing"
 
-	"simulacrum/internal/fuzztest"
 	"simulacrum/internal/soak"
+	"simulacrum/internal/tools/fuzztest"
 )
 
 func FuzzBatch(f *testing.F) {

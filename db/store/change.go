@@ -357,7 +357,7 @@ func (c *change) handOver(t env.Task) error {
 // giveLease gives the lease to a voter that stays, unless somebody else has it. The store
 // that was asked for may be down by now: then another one takes the lease, since the joint
 // configuration, and all that queues behind the change, must not wait until it comes back
-// (internal/mutants/bugs/lease-to-the-dead.patch).
+// (internal/tools/mutants/bugs/lease-to-the-dead.patch).
 func (c *change) giveLease(t env.Task) error {
 	to, live := c.q.LeaseTo, c.s.cfg.Env.Mono()
 	for c.hasLease() {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"simulacrum/db/replica"
-	"simulacrum/internal/formats"
+	"simulacrum/internal/tools/formats"
 	"simulacrum/sim/env"
 )
 

@@ -75,7 +75,7 @@ func (s *Store) lookup(t env.Task, k keys.Key, wait kv.WaitPolicy) (*kv.RangeDes
 	}
 	if !d.ContainsKey(k) {
 		// The index is in several ranges, which are read one after the other: a split was
-		// committed in between, and its left side not seen (internal/mutants/bugs/index-in-parts.patch).
+		// committed in between, and its left side not seen (internal/tools/mutants/bugs/index-in-parts.patch).
 		return nil, kv.Errorf(kv.NodeUnavailable, "the index has %s where there is to be %s: it is being changed", d, k)
 	}
 	return d, nil
@@ -83,7 +83,7 @@ func (s *Store) lookup(t env.Task, k keys.Key, wait kv.WaitPolicy) (*kv.RangeDes
 
 // descriptor is that of the range which holds k, as was last committed. A change under way is
 // not waited for: it may be a merge that waits for a replica here, whose place is taken by
-// one that is to be removed (internal/mutants/bugs/waits-for-its-place.patch). It is taken from the index, so
+// one that is to be removed (internal/tools/mutants/bugs/waits-for-its-place.patch). It is taken from the index, so
 // that ranges which nobody uses are left asleep; but that of the first range, which is in no index.
 func (s *Store) descriptor(t env.Task, k keys.Key) (*kv.RangeDescriptor, *kv.Error) {
 	if _, ok := keys.MetaSpan(k); ok {

@@ -139,7 +139,7 @@ func (q *queue) scan() {
 
 // consider puts a range in line if it needs the work and is not in the queue. What one needs that
 // waits may have changed: a move for balance has become a repair, and that is done before others
-// and beside them (internal/mutants/bugs/repaired-as-if-for-balance.patch).
+// and beside them (internal/tools/mutants/bugs/repaired-as-if-for-balance.patch).
 func (q *queue) consider(id kv.RangeID) {
 	if q.interval == 0 {
 		return

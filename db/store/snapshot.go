@@ -119,7 +119,7 @@ func (p *snapshots) send(t env.Task, r *replica.Replica, to kv.ReplicaDescriptor
 // waits.
 func (p *snapshots) stream(t env.Task, rd *replica.SnapshotReader, to kv.NodeID) error {
 	p.nextID++
-	id := p.nextID // there may be others meanwhile (internal/mutants/bugs/two-in-flight.patch)
+	id := p.nextID // there may be others meanwhile (internal/tools/mutants/bugs/two-in-flight.patch)
 	f := flight{p: p, to: to}
 	defer f.land()
 	var number uint64

@@ -101,7 +101,7 @@ func meet(list []*expected, message string) bool {
 func TestScope(t *testing.T) {
 	for rel, in := range map[string]bool{
 		"sim": true, "sim/env": true, "sim/disk": true, "db/replica": true, "cluster/invariants": true,
-		"sim/env/realenv": false, "internal/mutants": false, "cmd/simulate": false, "simulation": false,
+		"sim/env/realenv": false, "internal/tools/mutants": false, "cmd/simulate": false, "simulation": false,
 	} {
 		if InScope(rel) != in {
 			t.Errorf("InScope(%s) = %v", rel, !in)

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"testing"
 
-	"simulacrum/internal/formats"
 	"simulacrum/internal/socket"
+	"simulacrum/internal/tools/formats"
 )
 
 func TestFormats(t *testing.T) {

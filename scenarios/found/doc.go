@@ -4,7 +4,7 @@
 // A file with [origin.rate] comes from simulate keep, and this package's test rechecks it with
 // SIMULACRUM_SOAK=1. The nightly tests only replay any other, which may stop reaching its bug when the code
 // changes: keep cannot store a hang, an internal error, or a failure that fresh seeds do not repeat.
-// To convert one, restore its bug with the patch of the same name in internal/mutants/bugs, and run
+// To convert one, restore its bug with the patch of the same name in internal/tools/mutants/bugs, and run
 //
 //	simulate keep -o scenarios/found/NAME.toml found/NAME
 //

@@ -13,7 +13,7 @@ import (
 )
 
 // TestFoundResolve checks that every recorded scenario can still be run by its name. It does not
-// run them: the directed tests that internal/mutants/bugs names are what fails if a bug returns.
+// run them: the directed tests that internal/tools/mutants/bugs names are what fails if a bug returns.
 func TestFoundResolve(t *testing.T) {
 	names := scenarios.Found()
 	if len(names) == 0 {

@@ -59,7 +59,7 @@ func foundDoc() string {
 // notInAll lists the scenarios that run only by their names.
 var notInAll = []string{
 	// These execute no statement of the database alone, catch no mutant alone, and have no check of
-	// their own; see internal/mutants -contributions.
+	// their own; see internal/tools/mutants -contributions.
 	"calm", "drain", "regional-by-row",
 	// It finds new differences from PostgreSQL so often that no sweep of all would pass.
 	"sql-corpus",

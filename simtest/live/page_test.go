@@ -7,8 +7,8 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/jackc/pgx/v5"
 
-	"simulacrum/internal/browser"
 	"simulacrum/internal/soak"
+	"simulacrum/internal/tools/browser"
 )
 
 func TestPageInBrowser(t *testing.T) {

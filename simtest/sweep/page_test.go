@@ -11,8 +11,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"simulacrum/internal/browser"
 	"simulacrum/internal/soak"
+	"simulacrum/internal/tools/browser"
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"

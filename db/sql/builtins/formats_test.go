@@ -9,7 +9,7 @@ import (
 
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/formats"
+	"simulacrum/internal/tools/formats"
 )
 
 // A plan refers to an overload by its name and position. So a new overload must come last, and may

@@ -5,7 +5,7 @@ import (
 
 	"simulacrum/db/sql/notify"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/formats"
+	"simulacrum/internal/tools/formats"
 )
 
 func TestFormats(t *testing.T) {

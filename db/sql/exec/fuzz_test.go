@@ -5,7 +5,7 @@ import (
 
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/fuzztest"
+	"simulacrum/internal/tools/fuzztest"
 )
 
 // FuzzDecodeBatch covers the rows that flows send.

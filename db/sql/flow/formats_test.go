@@ -17,7 +17,7 @@ import (
 	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/formats"
+	"simulacrum/internal/tools/formats"
 )
 
 func TestFormats(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/fuzztest"
+	"simulacrum/internal/tools/fuzztest"
 	"simulacrum/sim/env"
 )
 

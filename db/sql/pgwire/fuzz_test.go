@@ -10,7 +10,7 @@ import (
 	"simulacrum/db/sql/copydata"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/fuzztest"
+	"simulacrum/internal/tools/fuzztest"
 )
 
 // FuzzMessage covers the bodies of a client's messages. Kind 0 stands for the startup packet.

@@ -9,7 +9,7 @@ import (
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/fuzztest"
+	"simulacrum/internal/tools/fuzztest"
 )
 
 func column(c scalar.Col, t *types.Type) scalar.Expr { return &scalar.Var{Col: c, Typ: t} }

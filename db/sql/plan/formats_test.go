@@ -9,7 +9,7 @@ import (
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/formats"
+	"simulacrum/internal/tools/formats"
 )
 
 func TestFormats(t *testing.T) {

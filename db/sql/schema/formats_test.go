@@ -11,7 +11,7 @@ import (
 	"simulacrum/db/sql/schema/internal/records"
 	"simulacrum/db/sql/types"
 	"simulacrum/db/version"
-	"simulacrum/internal/formats"
+	"simulacrum/internal/tools/formats"
 )
 
 func TestFormats(t *testing.T) {

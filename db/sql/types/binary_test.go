@@ -9,9 +9,9 @@ import (
 
 	"simulacrum/db/codec"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/fuzztest"
 	"simulacrum/internal/postgres"
 	"simulacrum/internal/soak"
+	"simulacrum/internal/tools/fuzztest"
 
 	"github.com/jackc/pgx/v5"
 )

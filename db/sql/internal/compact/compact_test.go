@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"simulacrum/internal/fuzztest"
+	"simulacrum/internal/tools/fuzztest"
 )
 
 type leaf struct {

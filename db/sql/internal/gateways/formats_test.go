@@ -3,7 +3,7 @@ package gateways
 import (
 	"testing"
 
-	"simulacrum/internal/formats"
+	"simulacrum/internal/tools/formats"
 )
 
 func TestFormats(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"simulacrum/db/codec"
-	"simulacrum/internal/fuzztest"
+	"simulacrum/internal/tools/fuzztest"
 )
 
 func FuzzMessage(f *testing.F) {

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/fuzztest"
 	"simulacrum/internal/postgres"
 	"simulacrum/internal/soak"
+	"simulacrum/internal/tools/fuzztest"
 )
 
 // The test vector of RFC 7677, section 3.

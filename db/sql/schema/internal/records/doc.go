@@ -2,5 +2,5 @@
 // roles, settings and jobs, and the Snapshot that holds one version of them in memory.
 //
 // A committed Snapshot is shared by all transactions of a node, so a statement changes only a
-// clone. Nodes of different versions read these records: internal/formats pins their bytes.
+// clone. Nodes of different versions read these records: internal/tools/formats pins their bytes.
 package records

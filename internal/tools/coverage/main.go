@@ -1,0 +1,150 @@
+package main
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"simulacrum/internal/status"
+	"simulacrum/internal/tools/coverage/table"
+	"simulacrum/simtest/cli/flags"
+)
+
+// command is one invocation. It works on the module in the current folder.
+type command struct {
+	table.Config
+	diff, added, since, out string
+	seeds                   table.Seeds // zero without -seeds
+	budget                  time.Duration
+	details                 bool
+
+	stdin  io.Reader
+	stdout io.Writer
+}
+
+// usageError is a mistake in the command's input.
+type usageError struct{ error }
+
+func main() {
+	status.Enable()
+	os.Exit(run(os.Args[1:], os.Stdin, status.Writer(os.Stdout), status.Writer(os.Stderr)))
+}
+
+// run executes the command and returns its exit code.
+func run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	c := &command{Config: table.Config{Root: ".", Log: stderr}, stdin: stdin, stdout: stdout}
+	f := flag.NewFlagSet("coverage", flag.ContinueOnError)
+	f.SetOutput(stderr)
+	f.StringVar(&c.diff, "diff", "", "print the scenarios that execute a `change`: a patch file, - for standard input, or all since a revision")
+	f.DurationVar(&c.budget, "budget", 0, "with -diff, then sweep the chosen scenarios for this processor `time`")
+	f.Func("seeds", "sweep the seeds `A-B`, and print their verdict and coverage; with -budget, the seeds of that sweep", c.parseSeeds)
+	f.Func("scenario", "consider only these built-in `scenarios`, separated by commas (default: all and sql-corpus)", func(s string) error {
+		if s != "all" {
+			c.Scenarios = strings.Split(s, ",")
+		}
+		return nil
+	})
+	f.StringVar(&c.since, "since", "", fmt.Sprintf("also list the files that are newer than this `revision` and below %d %%", fileTarget))
+	f.StringVar(&c.added, "added", "", "only build a command that reports which functions added since this `revision` it does not execute")
+	f.BoolVar(&c.details, "details", false, "also list unexecuted lines, and with -seeds unreached probes; with -diff, name all scenarios")
+	f.IntVar(&c.Jobs, "jobs", runtime.GOMAXPROCS(0), "`runs` at the same time")
+	f.StringVar(&c.out, "out", filepath.Join("simulate-out", "coverage"), "`folder` for the built command and the results of its sweep")
+	if err := f.Parse(args); errors.Is(err, flag.ErrHelp) {
+		return 0
+	} else if err != nil {
+		return 2
+	}
+	code, err := c.execute(f)
+	if err == nil {
+		return code
+	}
+	fmt.Fprintln(stderr, "coverage:", err)
+	if errors.As(err, new(usageError)) || errors.Is(err, table.ErrSelection) {
+		return 2
+	}
+	return 1
+}
+
+func (c *command) parseSeeds(s string) error {
+	var o flags.Options
+	err := o.ParseSeeds(s)
+	c.seeds = table.Seeds{First: o.First, Last: o.Last}
+	return err
+}
+
+func (c *command) hasSeeds() bool { return c.seeds != table.Seeds{} }
+
+func (c *command) validate(f *flag.FlagSet) (err error) {
+	f.Visit(func(given *flag.Flag) {
+		if c.added != "" && !slices.Contains([]string{"added", "out"}, given.Name) {
+			err = fmt.Errorf("-%s cannot be combined with -added", given.Name)
+		}
+	})
+	_, rootErr := os.Stat(table.Command)
+	switch {
+	case f.NArg() > 0:
+		return fmt.Errorf("unexpected argument %q: name a patch or a revision with -diff", f.Arg(0))
+	case c.Jobs < 1 || c.budget < 0:
+		return errors.New("-jobs must be at least 1, and -budget must not be negative")
+	case c.budget > 0 && c.diff == "":
+		return errors.New("-budget needs -diff; to measure a sweep of all scenarios, give its -seeds")
+	case c.diff != "" && c.since != "":
+		return errors.New("-since cannot be combined with -diff")
+	case c.diff != "" && c.hasSeeds() && c.budget == 0:
+		return errors.New("with -diff, -seeds needs a -budget")
+	case rootErr != nil:
+		return fmt.Errorf("%w: run this command in the root of the module", rootErr)
+	}
+	return err
+}
+
+// execute does what the flags ask for, and returns the exit code of its sweep, if it has one.
+func (c *command) execute(f *flag.FlagSet) (code int, err error) {
+	if err := c.validate(f); err != nil {
+		return 0, usageError{err}
+	}
+	c.out, err = filepath.Abs(c.out)
+	switch {
+	case err != nil:
+		return 0, err
+	case c.added != "":
+		return 0, c.buildWithMarkers()
+	case c.diff != "":
+		return c.reportChange()
+	}
+	return c.reportFigures()
+}
+
+// gitDiff returns the difference between a revision and the working tree in db, regardless of the
+// user's configuration.
+func gitDiff(revision string, flags ...string) (string, error) {
+	if _, err := table.Output(".", "git", "rev-parse", "--verify", "--end-of-options", revision+"^{commit}"); err != nil {
+		return "", usageError{fmt.Errorf("%q is not a commit of this repository", revision)}
+	}
+	args := []string{"diff", "--no-color", "--no-ext-diff", "--relative", "--src-prefix=a/", "--dst-prefix=b/", "--find-renames", "-l0"}
+	out, err := table.Output(".", "git", slices.Concat(args, flags, []string{revision, "--", "db"})...)
+	return string(out), err
+}
+
+// untrackedFiles returns the database's files that git diff leaves out because they were never added.
+func untrackedFiles() ([]string, error) {
+	out, err := table.Output(".", "git", "ls-files", "-z", "--others", "--exclude-standard", "db")
+	return databaseFiles(string(out)), err
+}
+
+// changedFiles returns the database's files that git diff lists with the given flags.
+func changedFiles(revision string, flags ...string) ([]string, error) {
+	out, err := gitDiff(revision, append(flags, "--name-only", "-z")...)
+	return databaseFiles(out), err
+}
+
+func databaseFiles(names string) []string {
+	return slices.DeleteFunc(strings.Split(names, "\x00"), func(file string) bool { return !table.InDatabase(file) })
+}

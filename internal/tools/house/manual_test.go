@@ -1,0 +1,108 @@
+package house
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// The limits keep the manual short enough to read. Reasons and methods belong in package comments.
+const (
+	maxReadmeWords = 700
+	maxPages       = 16 // with the index and the glossary
+	maxPageBytes   = 36_000
+	maxManualBytes = 185_000
+)
+
+// TestManualSize enforces the limits, and checks that the index links to every page.
+func TestManualSize(t *testing.T) {
+	root := os.DirFS("../../..")
+	if n := len(strings.Fields(fileText(t, root, "README.md"))); n > maxReadmeWords {
+		t.Errorf("README.md has %d words, more than %d: move details into the manual", n, maxReadmeWords)
+	}
+	pages, err := fs.Glob(root, "docs/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	index, total := fileText(t, root, "docs/README.md"), 0
+	for _, page := range pages {
+		size := len(fileText(t, root, page))
+		total += size
+		if size > maxPageBytes {
+			t.Errorf("%s has %d bytes, more than %d", page, size, maxPageBytes)
+		}
+		if name := path.Base(page); name != "README.md" && !strings.Contains(index, "]("+name+")") {
+			t.Errorf("docs/README.md does not link to %s", name)
+		}
+	}
+	if len(pages) > maxPages || total > maxManualBytes {
+		t.Errorf("the manual has %d pages and %d bytes; the limits are %d and %d", len(pages), total, maxPages, maxManualBytes)
+	}
+}
+
+func fileText(t *testing.T, root fs.FS, name string) string {
+	t.Helper()
+	text, err := fs.ReadFile(root, name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// TestNamedPages checks that every page that a file names exists, with its heading. TestDocuments
+// covers the links of Markdown; this covers messages, comments, scripts, workflows and test data.
+func TestNamedPages(t *testing.T) {
+	root := os.DirFS("../../..")
+	ignored := []string{".git", "simulate-out", "node_modules"}
+	err := fs.WalkDir(root, ".", func(name string, e fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case e.IsDir() && slices.Contains(ignored, e.Name()):
+			return fs.SkipDir
+		case !e.Type().IsRegular():
+			return nil
+		case name == "internal/tools/quick/quick_test.go": // names the pages of a made-up module
+			return nil
+		}
+		text := fileText(t, root, name)
+		// An executable in the checkout may have been built from older sources.
+		if strings.Contains(text, "\x00") {
+			return nil
+		}
+		for _, page := range missingPages(root, text) {
+			t.Errorf("%s names %s, which does not exist", name, page)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+var namedPage = regexp.MustCompile(`(docs/[\w/-]+\.md|docs/decisions/\w+)(?:#([\w-]+))?`)
+
+// missingPages returns the pages and headings below docs that text names and root lacks.
+func missingPages(root fs.FS, text string) []string {
+	var missing []string
+	for _, m := range namedPage.FindAllStringSubmatch(text, -1) {
+		page, err := fs.ReadFile(root, m[1])
+		if err != nil || m[2] != "" && !hasHeading(string(page), m[2]) {
+			missing = append(missing, m[0])
+		}
+	}
+	return missing
+}
+
+func TestMissingPages(t *testing.T) {
+	// The names are split so that TestNamedPages does not find them in this file.
+	want := []string{"docs/" + "gone.md", "docs/" + "decisions/65", "docs/sql.md" + "#gone"}
+	got := missingPages(os.DirFS("../../.."), "see docs/sql.md, docs/sql.md#limits, "+strings.Join(want, " and "))
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

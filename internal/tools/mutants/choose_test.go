@@ -1,0 +1,41 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"simulacrum/internal/soak"
+	"simulacrum/internal/tools/coverage/table"
+)
+
+// A patch without scenarios is swept in the one that executes it, which gets credit for the catch.
+func TestScenariosFromCoverage(t *testing.T) {
+	soak.Slow(t)
+	buildCache, err := table.Output(".", "go", "env", "GOCACHE")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("GOCACHE", strings.TrimSpace(string(buildCache)))
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	l := newLab(t, "id: A\nrule: r\n\n--- a/db/rows/rows.go\n+++ b/db/rows/rows.go\n@@ -14 +14 @@\n-\treturn seed > 0\n+\treturn seed != 3\n")
+	l.module = copyFakeModule(t, "../coverage/testdata/fake")
+	readme := filepath.Join(l.dir, "README.md")
+	if err := writeFile(readme, []byte(tableHead+"\n|---|\n")); err != nil {
+		t.Fatal(err)
+	}
+	code, out, errs := l.run("-table", readme)
+	if text, _ := os.ReadFile(readme); code != 0 || !strings.Contains(string(text), "| A | r | rows | 3 | writes |") {
+		t.Fatalf("exit code %d\n%s%s%s", code, out, errs, text)
+	}
+	if code, out, _ := l.run("-choose", "patch"); code != 2 || !strings.Contains(out, "nothing to run") {
+		t.Errorf("-choose patch: exit code %d\n%s", code, out)
+	}
+	var report strings.Builder
+	code = run([]string{"-contributions", "-C", l.module, "-dir", l.dir}, &report, &report)
+	if code != 0 || !regexp.MustCompile(`reads +2 +\S+ +1 +0 +0\nwrites +2 +\S+ +2 +A +0\n`).MatchString(report.String()) {
+		t.Errorf("-contributions: exit code %d\n%s", code, &report)
+	}
+}

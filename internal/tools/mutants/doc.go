@@ -1,0 +1,105 @@
+// Mutants measures the checkers: it takes a folder of patches, each of which
+// removes one rule of the database, builds the command with each, sweeps the
+// scenarios that execute its lines, and reports which check noticed, and how soon.
+//
+//	go run ./internal/tools/mutants -dir internal/tools/mutants/patches [-only M11,M14] [-seeds 200] [-blocks 1] [-jobs 2] [-check] [-tests-only] [-table FILE] [-v]
+//
+//	patch file --parse--> Mutant --apply--> patched copies --go build -overlay--> binary
+//	                                                                                 |
+//	table <--judge-- first catch of each block of seeds <-- subprocess a run, results kept by the binary's hash
+//
+// The work tree is never touched: patched files live in a temporary directory and
+// reach the compiler as an overlay. A patch that no longer applies or builds is an
+// error that names file, hunk and line; it must be cut again, never skipped. Comments
+// around a change may be reworded: the patch applies, with a note.
+//
+// Four or more mutants that change only the bodies of functions share one build, of a copy of the
+// module in which the environment selects the mutant (switched.go).
+//
+// The folder bugs has a patch for each past bug of this project. With -tests-only, the command runs
+// the tests that the patches name and no sweeps; -v prints how they fail. With -check, it only
+// verifies that the patches apply and type-check, and that their tests exist.
+//
+// A catch counts only if the same seed, or test, passes without the patch. A control removes
+// no safety rule, and must not be flagged by any safety check.
+//
+// Many machines can share the patches and the folder of results: each measures its part,
+// -shard I/N, and the same command without a shard measures what is missing and prints the
+// table. A score is kept by the hashes of the unpatched command and of the patch.
+//
+// With -explain, the command measures simulate -explain instead: it finds a failing seed for each
+// mutant, explains it, and compares the window with the executions of the mutated code.
+//
+// With -auto, the command generates a sample of mutants instead of reading patches (mutations.go,
+// sample.go). It gives each to its package's tests (suite.go) and then to sweeps, and prints the
+// kill rate and the survivors:
+//
+//	go run ./internal/tools/mutants -auto -package db/mvcc,db/replica -sample 20 [-seed 1] [-scenario all] [-budget 5m]
+//
+// A patch file is a header of "key: value" lines, a blank line and a unified diff:
+//
+//	id: M11
+//	rule: only the current leaseholder mutates
+//	scenarios: leases, register      (optional in db; all: as for simulate)
+//	checks: linearizable             (expected to notice; none: any may)
+//	tests: ./db/sql/row -run TestX   (expected to fail; any number, with or without scenarios)
+//	control: true                    (only for controls)
+//	note: anything                   (any number)
+//
+// Exit codes: 0 all as expected, 1 a mutant was not caught, a test that its
+// patch names passes, or a control was flagged, 2 usage, or a patch that does not parse, apply or build.
+//
+// # Scenarios and tables
+//
+// For a patch of db, the coverage table (internal/tools/coverage/table) chooses up to about five scenarios that
+// execute its lines. The first use measures that table, which takes some minutes. The scenarios of
+// the header are swept too, so that a known catch does not depend on the table's sample; -choose
+// coverage or -choose patch uses only one of the two sources. All get equal shares of -budget.
+// Other patches, and -explain, -search and -from, use the header alone. The patches in
+// the folder upgrades fail only beside an older build, and need -from.
+//
+// In a table, "runs" counts the runs until a check failed, with their processor time. "More than N"
+// means that N runs did not catch the mutant, and "-" that it was not swept. "Scenario" made the
+// catch; "?" means that the row's measurement did not record it.
+//
+//	go run ./internal/tools/mutants -contributions -dir internal/tools/mutants/patches,internal/tools/mutants/bugs,internal/tools/mutants/upgrades
+//
+// prints each scenario's cost, the statements that only it executes, and the mutants that only it is
+// known to catch. A mutant without a recorded catch is possible for each scenario that it names.
+// scenarios/runner/catalog.go lists the scenarios that -scenario all leaves out on this evidence.
+//
+// # Automatic mutants
+//
+// An automatic mutant deletes a statement, negates a condition, changes a comparison or drops an
+// error. Printing, probes, logging, charges, metrics and panics are not mutated. With one -seed, a
+// larger sample extends a smaller one. Seeds 1 and 2 overstate the kill rate, because their
+// survivors have tests. Rules of replicas and of evaluation need -tests db/server,db/store.
+//
+// A failure kills a mutant only if the mutated code was executed. A hang counts if -timeout is ten
+// times the unpatched duration, and more than 3 GiB of heap counts as a crash. A survivor that was
+// never executed lacks a test or a scenario. Any other lacks a check, or changes no behaviour. The
+// patches are written to the folder auto below -out.
+//
+// # Measuring -search and -explain
+//
+//	go run ./internal/tools/mutants -dir internal/tools/mutants/tinyraft/bugs -pkg ./internal/tools/mutants/tinyraft -search -blocks 10 -seeds 1600 -budget 45s -jobs 1
+//
+// One ordinary sweep measures the rate of catches, from which its median follows. The search gets
+// -blocks trials. T03, T12 and T13 need -seeds 16000 -budget 3m. Each ratio is uncertain by a
+// factor of about two, and the search was tuned on T01 to T04.
+//
+// With -explain, a window is "causal" if repairing the mutant at its start removes the violation,
+// and repairing it at its end does not. The twelve default mutants are those that simulate -explain
+// was developed with.
+//
+// # Measuring keep and recheck
+//
+//	go run ./internal/tools/mutants -dir internal/tools/mutants/patches -recheck -only second-half -choose patch -timeout 15m -budget 5m -jobs 1
+//
+// It sweeps each mutant, and starts again without a scenario that ends the sweep before its twentieth run;
+// -sweeps-only stops there. It keeps the catch, applies unrelated.patch, and rechecks the kept file with
+// and without the mutant. Each step's result is stored in the folder recheck below -out, so the same
+// command resumes.
+// One build contains both halves and the unrelated change. A mutant costs its sweep, at most -timeout for
+// keep, and at most a processor minute for each recheck.
+package main
