@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"os"
 
-	"simulacrum/internal/recheck"
-	"simulacrum/internal/view"
 	"simulacrum/simtest/cli"
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/recheck"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/sweep"
+	"simulacrum/simtest/view"
 )
 
 // Main runs the command line of simulate on the given systems, and exits with its exit code.

@@ -12,11 +12,11 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/internal/recheck"
 	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/recheck"
 	"simulacrum/simtest/run"
 )
 

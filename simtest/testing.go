@@ -13,9 +13,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"simulacrum/internal/recheck"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/harness"
+	"simulacrum/simtest/recheck"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )

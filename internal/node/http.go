@@ -11,7 +11,7 @@ import (
 
 	"simulacrum/db/placement"
 	"simulacrum/db/sql/pgwire"
-	"simulacrum/internal/metrics"
+	"simulacrum/internal/node/metrics"
 	"simulacrum/sim/env"
 )
 

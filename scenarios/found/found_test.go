@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"simulacrum/db/server"
-	"simulacrum/internal/recheck"
 	"simulacrum/internal/soak"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/runner"
+	"simulacrum/simtest/recheck"
 	"simulacrum/simtest/run"
 )
 

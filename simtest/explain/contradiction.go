@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"simulacrum/checker/report"
-	"simulacrum/internal/decisive"
 	"simulacrum/sim"
 	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/internal/decisive"
 )
 
 // maxBetween limits the faults and restarts listed between two contradicting events, and separately

@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"simulacrum/checker/report"
-	"simulacrum/internal/decisive"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/internal/decisive"
 )
 
 const (

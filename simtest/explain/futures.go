@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"simulacrum/checker/report"
-	"simulacrum/internal/decisive"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
+	"simulacrum/simtest/internal/decisive"
 	"simulacrum/simtest/run"
 )
 

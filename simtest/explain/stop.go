@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/internal/decisive"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
+	"simulacrum/simtest/internal/decisive"
 )
 
 // minStopGap is the precision to which the time of stopping is bisected.

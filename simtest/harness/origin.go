@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/internal/aim"
 	"simulacrum/sim"
+	"simulacrum/simtest/internal/aim"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )

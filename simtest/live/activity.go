@@ -9,7 +9,7 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/cluster/survey"
-	"simulacrum/internal/webui"
+	"simulacrum/simtest/internal/webui"
 )
 
 // maxRanges limits the ranges on the live page. It shows the last ones, which hold users' tables.

@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"simulacrum/cluster"
-	"simulacrum/internal/metrics"
+	"simulacrum/internal/node/metrics"
 )
 
 // serveMetrics serves the metrics of all nodes in Prometheus's format.

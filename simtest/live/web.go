@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"simulacrum/db/replica"
-	"simulacrum/internal/webui"
 	"simulacrum/nemesis"
+	"simulacrum/simtest/internal/webui"
 )
 
 // State is what the live page shows.

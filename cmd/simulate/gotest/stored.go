@@ -14,10 +14,10 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"simulacrum/internal/recheck"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/program"
+	"simulacrum/simtest/recheck"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/recheck"
 	"simulacrum/internal/soak"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/program"
+	"simulacrum/simtest/recheck"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )

@@ -7,10 +7,9 @@ import (
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
-	"simulacrum/internal/view"
-	"simulacrum/internal/webui"
 	"simulacrum/scenarios"
 	"simulacrum/simtest/harness"
+	"simulacrum/simtest/view"
 	"simulacrum/workloads"
 )
 
@@ -43,7 +42,7 @@ func (d *viewedDatabase) Readable() func(string) string {
 
 // Ranges implements view.Database. It describes each range as its leaseholder sees it, or else the
 // running replica that has applied most.
-func (d *viewedDatabase) Ranges() (ranges []webui.Range) {
+func (d *viewedDatabase) Ranges() (ranges []view.Range) {
 	w, namer := worldOf(d.run), scenarios.ClusterOf(d.run).Namer()
 	leaders, terms := map[kv.RangeID]string{}, map[kv.RangeID]uint64{}
 	for _, r := range w.replicas(0, false) {
@@ -54,7 +53,7 @@ func (d *viewedDatabase) Ranges() (ranges []webui.Range) {
 	replicas := w.replicas(0, true)
 	slices.SortStableFunc(replicas, func(a, b placedReplica) int { return a.Desc().StartKey.Compare(b.Desc().StartKey) })
 	for _, r := range replicas {
-		row := webui.Range{Name: fmt.Sprintf("r%d", r.RangeID()), Label: namer.Label(r.Desc().Span()), Bytes: r.State().Stats.LiveBytes, Leader: leaders[r.RangeID()]}
+		row := view.Range{Name: fmt.Sprintf("r%d", r.RangeID()), Label: namer.Label(r.Desc().Span()), Bytes: r.State().Stats.LiveBytes, Leader: leaders[r.RangeID()]}
 		if r.HoldsLease() {
 			row.Leaseholder = r.node.Name()
 		}

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/internal/webui"
 	"simulacrum/nemesis"
 	"simulacrum/sim/network"
 	"simulacrum/simtest/harness"
+	"simulacrum/simtest/internal/webui"
 	"simulacrum/simtest/world"
 )
 
@@ -20,7 +20,7 @@ type Attach func(*harness.Run) Database
 // events, and only Execute may change the run.
 type Database interface {
 	// Ranges returns all ranges in key order.
-	Ranges() []webui.Range
+	Ranges() []Range
 	// Tables returns the leases, Raft state, locks and transactions of one range, or of all for ID 0.
 	Tables(rangeID int64) []Table
 	// Readable returns a function that rewrites texts for people. It outlives the run.
@@ -29,6 +29,9 @@ type Database interface {
 	// a statement when interrupted returns true.
 	Execute(input string, interrupted func() bool) (output, prompt string)
 }
+
+// Range is a row of the table of ranges.
+type Range = webui.Range
 
 // Table is a part of a system's state. The page has a tab for each.
 type Table struct {
@@ -43,10 +46,10 @@ const maxRanges, maxRows = 200, 500
 
 // frame is the state that the page draws during playback.
 type frame struct {
-	Event  uint64        `json:"event"`
-	Nodes  []nodeState   `json:"nodes"` // in the order of places
-	Cuts   []cut         `json:"cuts"`
-	Ranges []webui.Range `json:"ranges"`
+	Event  uint64      `json:"event"`
+	Nodes  []nodeState `json:"nodes"` // in the order of places
+	Cuts   []cut       `json:"cuts"`
+	Ranges []Range     `json:"ranges"`
 	// MoreRanges counts the first ranges, which are not listed.
 	MoreRanges int `json:"ranges_not_listed"`
 }

@@ -11,10 +11,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"simulacrum/internal/webui"
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/harness"
+	"simulacrum/simtest/internal/webui"
 	"simulacrum/simtest/run"
 )
 

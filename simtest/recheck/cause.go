@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"simulacrum/checker/report"
-	"simulacrum/internal/decisive"
+	"simulacrum/simtest/internal/decisive"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )

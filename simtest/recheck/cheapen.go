@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"simulacrum/internal/aim"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
+	"simulacrum/simtest/internal/aim"
 	"simulacrum/simtest/spec"
 )
 

@@ -12,8 +12,8 @@ import (
 	"strconv"
 	"sync"
 
-	"simulacrum/internal/webui"
 	"simulacrum/simtest/harness"
+	"simulacrum/simtest/internal/webui"
 	"simulacrum/simtest/run"
 )
 

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/internal/aim"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
+	"simulacrum/simtest/internal/aim"
 	"simulacrum/simtest/spec"
 )
 

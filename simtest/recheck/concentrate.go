@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"simulacrum/internal/aim"
 	"simulacrum/nemesis"
+	"simulacrum/simtest/internal/aim"
 	"simulacrum/simtest/spec"
 )
 

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/internal/aim"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
+	"simulacrum/simtest/internal/aim"
 	"simulacrum/simtest/spec"
 )
 
