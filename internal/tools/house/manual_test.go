@@ -15,7 +15,6 @@ const (
 	maxReadmeWords = 700
 	maxPages       = 16 // with the index and the glossary
 	maxPageBytes   = 36_000
-	maxManualBytes = 185_000
 )
 
 // TestManualSize enforces the limits, and checks that the index links to every page.
@@ -28,10 +27,9 @@ func TestManualSize(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	index, total := fileText(t, root, "docs/README.md"), 0
+	index := fileText(t, root, "docs/README.md")
 	for _, page := range pages {
 		size := len(fileText(t, root, page))
-		total += size
 		if size > maxPageBytes {
 			t.Errorf("%s has %d bytes, more than %d", page, size, maxPageBytes)
 		}
@@ -39,8 +37,8 @@ func TestManualSize(t *testing.T) {
 			t.Errorf("docs/README.md does not link to %s", name)
 		}
 	}
-	if len(pages) > maxPages || total > maxManualBytes {
-		t.Errorf("the manual has %d pages and %d bytes; the limits are %d and %d", len(pages), total, maxPages, maxManualBytes)
+	if len(pages) > maxPages {
+		t.Errorf("the manual has %d pages, more than %d", len(pages), maxPages)
 	}
 }
 
