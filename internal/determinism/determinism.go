@@ -23,7 +23,10 @@ func Analyzers() []*analysis.Analyzer {
 // that live in the real world.
 var (
 	scope  = []string{"sim", "db", "cluster", "nemesis", "checker", "workloads", "scenarios", "simtest/world", "simtest/spec", "simtest/harness", "simtest/measure", "internal/app", "internal/excuse", "internal/swarm"}
-	except = []string{"sim/env/realenv", "sim/env/envtest", "sim/disk/crashtest", "checker/history", "checker/report"}
+	except = []string{
+		"sim/env/realenv", "sim/env/envtest", "sim/disk/crashtest", "checker/history", "checker/report",
+		"internal/app/interleave", "internal/app/invariant", "internal/app/monitor", "internal/app/pgproxy", "internal/app/upstream",
+	}
 )
 
 // InScope reports whether a package, named relative to the module, is under

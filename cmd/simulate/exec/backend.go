@@ -6,7 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"simulacrum/cmd/simulate/exec/internal/pgproxy"
+	"simulacrum/internal/app/pgproxy"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/live"

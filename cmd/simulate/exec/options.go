@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/cmd/simulate/exec/internal/upstream"
+	"simulacrum/internal/app/upstream"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/cli/flags"

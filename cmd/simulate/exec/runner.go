@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/cmd/simulate/exec/internal/upstream"
 	"simulacrum/internal/app/racesearch"
+	"simulacrum/internal/app/upstream"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/cli/output"

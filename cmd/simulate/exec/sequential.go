@@ -15,8 +15,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"simulacrum/checker"
-	"simulacrum/cmd/simulate/exec/internal/interleave"
-	"simulacrum/cmd/simulate/exec/internal/pgproxy"
+	"simulacrum/internal/app/interleave"
+	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/app/racesearch"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/live"

@@ -9,10 +9,10 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"simulacrum/cmd/simulate/exec/internal/pgproxy"
-	"simulacrum/cmd/simulate/exec/internal/upstream"
 	"simulacrum/internal/app/inject"
+	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/app/race"
+	"simulacrum/internal/app/upstream"
 	"simulacrum/internal/postgres"
 	"simulacrum/internal/soak"
 	"simulacrum/scenarios/outside"

@@ -9,11 +9,11 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 	"github.com/jackc/pgx/v5/pgtype"
 
-	"simulacrum/cmd/simulate/exec/internal/pgproxy"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/internal/app/inject"
+	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/app/race"
 	"simulacrum/internal/app/sqlscan"
 	"simulacrum/internal/app/txnlog"

@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
 
-	"simulacrum/cmd/simulate/exec/internal/invariant"
+	"simulacrum/internal/app/invariant"
 	"simulacrum/internal/app/race"
 )
 

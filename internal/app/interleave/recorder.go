@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"simulacrum/cmd/simulate/exec/internal/pgproxy"
+	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/app/sqlscan"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"simulacrum/cmd/simulate/exec/internal/pgproxy"
+	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/postgres"
 	"simulacrum/internal/soak"
 )

@@ -14,12 +14,12 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
 
-	"simulacrum/cmd/simulate/exec/internal/invariant"
-	"simulacrum/cmd/simulate/exec/internal/pgproxy"
-	"simulacrum/cmd/simulate/exec/internal/upstream"
 	"simulacrum/db/sql/parser"
+	"simulacrum/internal/app/invariant"
+	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/app/race"
 	"simulacrum/internal/app/sqlscan"
+	"simulacrum/internal/app/upstream"
 )
 
 const (

@@ -12,10 +12,10 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/cmd/simulate/exec/internal/invariant"
-	"simulacrum/cmd/simulate/exec/internal/pgproxy"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/app/invariant"
+	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/app/sqlscan"
 	"simulacrum/sim"
 	"simulacrum/simtest/cli/output"

@@ -14,8 +14,8 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"simulacrum/checker"
-	"simulacrum/cmd/simulate/exec/internal/pgproxy"
 	"simulacrum/db/sql/parser"
+	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/app/race"
 	"simulacrum/internal/app/sqlscan"
 )

@@ -11,8 +11,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"simulacrum/cmd/simulate/exec/internal/pgproxy"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/app/sqlscan"
 	"simulacrum/internal/postgres"
 )

@@ -6,7 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"simulacrum/cmd/simulate/exec/internal/pgproxy"
+	"simulacrum/internal/app/pgproxy"
 )
 
 // Database is a database that starts with the data of the recorded run.
