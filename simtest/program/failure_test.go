@@ -39,6 +39,8 @@ func TestProgramFailures(t *testing.T) {
 	const pause = "at T+1s pause n1 for 100ms"
 	fatal, refused, panics := tool("fail", "-fatal=log is corrupt"), tool("fail", "-fatal=dial n2: connection refused"), tool("fail", "-panic")
 	handler := Program{Package: "./testdata/handler", Ports: []uint16{8080}}
+	http2 := handler
+	http2.Args = []string{"http2"}
 	allowExit := func(p Program, status int) Program { p.AllowExit = []int{status}; return p }
 	allowPanic := func(p Program, pattern string) Program { p.AllowPanic = pattern; return p }
 	for _, c := range []struct {
@@ -56,6 +58,7 @@ func TestProgramFailures(t *testing.T) {
 		{"panic is not an allowed exit", failingFile(allowExit(panics, 2)), "panic: index out of order", ""},
 		{"allowed panic", failingFile(allowPanic(panics, "out of order")), "", ""},
 		{"handler", failingFile(handler), "an HTTP handler panicked: no such tenant", "main.brokenHandler main.go:"},
+		{"handler of HTTP/2", failingFile(http2), "an HTTP handler panicked: no such tenant", "runHandler"},
 		{"allowed panic of a handler", failingFile(allowPanic(handler, "tenant")), "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -88,7 +88,7 @@ func TestVerdicts(t *testing.T) {
 		b.expect(t, "-run MutexAsSemaphore|HandsOverReadLock", run.ExitOK, `^ok`)
 	})
 	t.Run("time", func(t *testing.T) {
-		b.expect(t, "-run Worker|ClockMoves -seeds 1-4", run.ExitOK, `^ok`)
+		b.expect(t, "-run Worker|ClockMoves|AllocationsTakeTime -seeds 1-4", run.ExitOK, `^ok`)
 		b.expect(t, "-run Hangs -timeout 1h", run.ExitLiveness, `panic: test timed out after 1h0m0s`)
 		b.expect(t, "-run Hangs -timeout 0", run.ExitSafety, `all goroutines are asleep`)
 		b.expect(t, "-run QuotesTimeout", run.ExitSafety, `--- FAIL: TestQuotesTimeout`)
@@ -105,7 +105,7 @@ func TestVerdicts(t *testing.T) {
 	t.Run("coverage", func(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "profile")
 		b.expect(t, "-run OneLeak -coverprofile "+file, run.ExitOK, `coverage: 85.7% of statements\n$`)
-		if profile, err := os.ReadFile(file); !regexp.MustCompile(`(?s)^mode: set\n.*fetch.go:11\.\S+ 1 0\n`).Match(profile) {
+		if profile, err := os.ReadFile(file); !regexp.MustCompile(`(?s)^mode: set\n.*fetch.go:\S+,12\.\d+ 1 0\n`).Match(profile) {
 			t.Errorf("the profile is %q, %v", profile, err)
 		}
 	})

@@ -45,3 +45,16 @@ func TestParallel(t *testing.T) {
 }
 
 func TestSkipsItself(t *testing.T) { t.Skip("its server is missing") }
+
+var small *[2]*int
+
+// Since Go 1.27 the compiler can call an allocator for one size, which has no hook.
+func TestSmallAllocationsTakeTime(t *testing.T) {
+	start := time.Now()
+	for range 200_000 {
+		small = new([2]*int)
+	}
+	if elapsed := time.Since(start); elapsed < time.Millisecond {
+		t.Fatalf("the allocations took %v", elapsed)
+	}
+}
