@@ -6,20 +6,73 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"simulacrum/internal/app/inject"
+	"simulacrum/internal/app/monitor"
 	"simulacrum/internal/app/pgproxy"
-	"simulacrum/scenarios"
+	"simulacrum/nemesis"
 	"simulacrum/scenarios/outside"
-	"simulacrum/simtest/live"
+	"simulacrum/simtest/run"
 )
+
+// Names of the files in which a simulated cluster records a run.
+const (
+	ScenarioFile = "scenario.toml"
+	LogFile      = "outside.log"
+)
+
+// Target is a running database that a suite connects to, and into which faults can be injected.
+type Target interface {
+	URL() string
+	// Count starts counting the statements and commits that pass a filter.
+	Count(outside.Filter) (*inject.Counts, error)
+	// Fault arms a fault, in the form of outside.FaultSpec.String.
+	Fault(text string) error
+	// StopCounting returns an error if the database has halted.
+	StopCounting() error
+	// LastDisruption returns when a client last lost its connection or received an error that a fault
+	// can cause, or 0.
+	LastDisruption() time.Duration
+	// Recover ends all faults, and waits until the database accepts connections.
+	Recover(context.Context) error
+}
+
+// Simulator starts a simulated cluster. The caller supplies it, because the packages that build a
+// cluster import those below internal/app.
+type Simulator func(ClusterConfig) (Cluster, error)
+
+// ClusterConfig has the settings that differ between the clusters of one search. A zero field keeps
+// the Simulator's own setting.
+type ClusterConfig struct {
+	Dir   string // gets ScenarioFile and LogFile; with "", nothing is recorded
+	Seed  uint64
+	Epoch time.Time
+	Past  []outside.Input // replayed before the suite connects
+
+	Upgraded          bool // every transaction is serializable
+	WithoutInvariants bool // only the scenario's own are checked
+}
+
+// Cluster is a running simulated cluster.
+type Cluster interface {
+	Target
+	// Stop ends the simulation and judges it. It may be called more than once.
+	Stop() (Outcome, error)
+}
+
+// Outcome is what a database reports about a run. A real server sets only Result.
+type Outcome struct {
+	monitor.Result
+	ClusterFaults []nemesis.Report
+	Nodes         []string // those in the suite's region
+	// Report writes the report of a recorded run with the verdicts, injections and caveats of judged.
+	Report func(q run.Request, judged monitor.Result, wall time.Duration) (*run.Result, error)
+	// Unsupported is the message with which the cluster first refused a statement as unsupported.
+	Unsupported string
+}
 
 // database is the database of one run: a simulated cluster, or a copy on a real server.
 type database interface {
-	URL() string
-	Count(outside.Filter) (*scenarios.Counts, error)
-	Fault(text string) error
-	StopCounting() error
-	LastDisruption() time.Duration
-	Recover(context.Context) error
+	Target
 	// finish ends the run, and stores its outcome in the session.
 	finish(*session) error
 }
@@ -29,29 +82,18 @@ func (t *trial) start() (database, error) {
 	if t.template != nil {
 		return t.startOnServer()
 	}
-	config := t.cluster
-	if t.upgraded {
-		config = config.Upgraded()
-	}
-	cluster, err := live.Start(config)
+	cluster, err := t.config.Simulator(t.cluster)
 	return simulatedDatabase{cluster}, err
 }
 
-type simulatedDatabase struct{ *live.Session }
+type simulatedDatabase struct{ Cluster }
 
-func (d simulatedDatabase) URL() string { return d.Session.URL("") }
-
-func (d simulatedDatabase) finish(s *session) error {
-	res, err := d.Stop()
-	if err != nil {
-		return err
+func (d simulatedDatabase) finish(s *session) (err error) {
+	s.Outcome, err = d.Stop()
+	if s.Unsupported != "" {
+		s.Caveats = append(s.Caveats, "-upstream local runs the suite on a real PostgreSQL; the simulated database refused a statement as unsupported: "+s.Unsupported)
 	}
-	s.simulated, s.clusterFaults = res, res.Faults
-	s.Verdicts, s.Injections, s.Races = res.Verdicts, res.Injections, res.RaceSearch()
-	if message := d.Unsupported(); message != "" {
-		s.Caveats = append(s.Caveats, "-upstream local runs the suite on a real PostgreSQL; the simulated database refused a statement as unsupported: "+message)
-	}
-	return nil
+	return err
 }
 
 // Connect implements interleave.Database.

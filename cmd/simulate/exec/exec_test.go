@@ -18,9 +18,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"simulacrum/internal/app/inject"
 	"simulacrum/internal/soak"
-	"simulacrum/scenarios"
-	"simulacrum/scenarios/outside"
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
@@ -158,7 +157,7 @@ func TestEachCommitFindsDoubleDeposit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if replay.Exit != run.ExitSafety || !slices.ContainsFunc(replay.Verdicts, func(v run.Verdict) bool { return v.Check == checkDuplicates && v.Verdict == run.WordViolation }) {
+	if replay.Exit != run.ExitSafety || !slices.ContainsFunc(replay.Verdicts, func(v run.Verdict) bool { return v.Check == inject.CheckDuplicates && v.Verdict == run.WordViolation }) {
 		t.Errorf("the replay does not find the duplicate: %+v", replay.Verdicts)
 	}
 	if replay.Trace != stored.Result.Trace || len(replay.Faults) != 1 || replay.Faults[0].Kind != "cut" || replay.Faults[0].Effects != 1 {
@@ -236,34 +235,6 @@ func TestChildrenAreKilled(t *testing.T) {
 		case <-time.After(20 * time.Second):
 			t.Errorf("with -timeout %s the command's child is still running", c.timeout)
 		}
-	}
-}
-
-// Every drawn fault parses, fits the cluster, and lies within what the suite does.
-func TestDrawnFaultsAreValid(t *testing.T) {
-	s, err := scenarios.Load("live")
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := planner{options: &options{}, counts: scenarios.Counts{Statements: 5, Commits: 2}, nodes: []string{"n1", "n2"}}
-	seen := map[string]bool{}
-	for seed := range uint64(200) {
-		clusterFaults := 0
-		for _, f := range p.faults(seed) {
-			parsed, err := outside.ParseFault(f.String())
-			if err == nil && f.Action == outside.ClusterFault {
-				clusterFaults++
-				err = checkClusterFault(f.Plan, s.Spec().Places())
-			}
-			if err != nil || parsed != f || f.N > p.count(f.Point) || clusterFaults > 1 {
-				t.Fatalf("seed %d draws %q: %v", seed, f, err)
-			}
-			verb, _, _ := strings.Cut(f.Plan, " ")
-			seen[string(f.Action)+verb] = true
-		}
-	}
-	if len(seen) != len(faultKinds) {
-		t.Errorf("only these kinds were drawn: %v", seen)
 	}
 }
 

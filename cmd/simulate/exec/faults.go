@@ -6,25 +6,26 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"simulacrum/internal/app/inject"
 	"simulacrum/nemesis"
-	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
 )
 
-// faultKinds are the kinds of random faults.
-var faultKinds = []string{"cut", "40001", "40003", "idle", "crash", "partition"}
+// FaultKinds are the kinds of random faults.
+var FaultKinds = []string{"cut", "40001", "40003", "idle", "crash", "partition"}
 
 // maxRandomFaults is the most faults that a seed draws. With few, a failure points to its cause.
 const maxRandomFaults = 3
 
 // planner chooses the faults of each seed.
 type planner struct {
-	*options
-	counts scenarios.Counts // of the run without faults
-	nodes  []string         // targets of cluster faults: the nodes of the suite's region
+	*Config
+	counts inject.Counts // of the run without faults
+	nodes  []string      // targets of cluster faults: the nodes of the suite's region
 }
 
-func isClusterKind(kind string) bool { return kind == "crash" || kind == "partition" }
+// IsClusterKind reports whether a kind of fault needs the simulated cluster.
+func IsClusterKind(kind string) bool { return kind == "crash" || kind == "partition" }
 
 // replaySeed returns the seed of -each-race that replays requests. It follows the places between reads
 // and writes, and precedes the further ones.
@@ -33,21 +34,21 @@ func (p *planner) replaySeed() uint64 { return uint64(len(p.counts.Holds())) + 1
 // faults returns the faults of a seed other than replaySeed.
 func (p *planner) faults(seed uint64) []outside.FaultSpec {
 	switch {
-	case p.eachRace && seed < p.replaySeed():
+	case p.EachRace && seed < p.replaySeed():
 		return p.counts.Holds()[seed-1:][:1]
-	case p.eachRace:
+	case p.EachRace:
 		return p.counts.FurtherHolds()[seed-p.replaySeed()-1:][:1]
-	case p.eachCommit:
+	case p.EachCommit:
 		point := outside.AfterCommit
 		if seed%2 == 0 {
 			point = outside.BeforeCommit
 		}
-		return []outside.FaultSpec{{Action: outside.Cut, Point: point, N: int64((seed + 1) / 2), Filter: p.filter}}
-	case p.fixed != nil:
-		all := slices.Clone(p.fixed)
+		return []outside.FaultSpec{{Action: outside.Cut, Point: point, N: int64((seed + 1) / 2), Filter: p.Filter}}
+	case p.Fixed != nil:
+		all := slices.Clone(p.Fixed)
 		for i := range all {
 			if f := &all[i].Filter; all[i].Point != outside.Immediately || isHold(all[i]) {
-				*f = outside.Filter{WithoutDDL: f.WithoutDDL || p.filter.WithoutDDL, Match: cmp.Or(f.Match, p.filter.Match), Except: cmp.Or(f.Except, p.filter.Except)}
+				*f = outside.Filter{WithoutDDL: f.WithoutDDL || p.Filter.WithoutDDL, Match: cmp.Or(f.Match, p.Filter.Match), Except: cmp.Or(f.Except, p.Filter.Except)}
 			}
 		}
 		return all
@@ -58,12 +59,12 @@ func (p *planner) faults(seed uint64) []outside.FaultSpec {
 // usableKinds returns the kinds of random faults for which the suite has a statement or commit,
 // and the database has nodes.
 func (p *planner) usableKinds() []string {
-	kinds := p.kinds
+	kinds := p.Kinds
 	if kinds == nil {
-		kinds = faultKinds
+		kinds = FaultKinds
 	}
 	return slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool {
-		return len(p.nodes) == 0 && isClusterKind(kind) || p.counts.Commits == 0 && (p.counts.Statements == 0 || kind == "cut" || kind == "40003")
+		return len(p.nodes) == 0 && IsClusterKind(kind) || p.counts.Commits == 0 && (p.counts.Statements == 0 || kind == "cut" || kind == "40003")
 	})
 }
 
@@ -73,7 +74,7 @@ func (p *planner) draw(rng *rand.Rand) []outside.FaultSpec {
 	for n := 1 + rng.IntN(maxRandomFaults); len(all) < n && len(kinds) > 0; {
 		f := p.drawFault(rng, kinds[rng.IntN(len(kinds))])
 		if f.Action == outside.ClusterFault { // a second one could take away the quorum
-			kinds = slices.DeleteFunc(kinds, isClusterKind)
+			kinds = slices.DeleteFunc(kinds, IsClusterKind)
 		}
 		all = append(all, f)
 	}
@@ -81,7 +82,7 @@ func (p *planner) draw(rng *rand.Rand) []outside.FaultSpec {
 }
 
 func (p *planner) drawFault(rng *rand.Rand, kind string) outside.FaultSpec {
-	f := outside.FaultSpec{Filter: p.filter}
+	f := outside.FaultSpec{Filter: p.Filter}
 	points := []outside.Point{outside.AtStatement, outside.BeforeCommit, outside.AfterCommit}
 	node, seconds := rng.IntN(max(len(p.nodes), 1)), 1+rng.IntN(10)
 	switch kind {
@@ -112,8 +113,8 @@ func (p *planner) count(point outside.Point) int64 {
 	return p.counts.Commits
 }
 
-// checkClusterFault returns an error if a line of a plan, without its time, does not fit a topology.
-func checkClusterFault(text string, topology nemesis.Topology) error {
+// CheckClusterFault returns an error if a line of a plan, without its time, does not fit a topology.
+func CheckClusterFault(text string, topology nemesis.Topology) error {
 	f, err := nemesis.Parse("at T+1s " + text)
 	if err == nil {
 		_, err = (&nemesis.Plan{Faults: []nemesis.Fault{f}}).Check(topology)

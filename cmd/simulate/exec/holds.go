@@ -14,8 +14,8 @@ import (
 	"simulacrum/simtest/run"
 )
 
-// defaultPairs is the default of -pairs.
-const defaultPairs = 2
+// DefaultPairs is the default of -pairs.
+const DefaultPairs = 2
 
 // shorterBy divides a hold whose length alone fails the suite.
 const shorterBy = 8
@@ -104,11 +104,11 @@ func (r *suiteRunner) variants(s *session, hold outside.HoldSpec) (all []outside
 		return all
 	}
 	seconds := place.Seconds()
-	for _, second := range seconds[:min(len(seconds), r.pairs)] {
+	for _, second := range seconds[:min(len(seconds), r.Pairs)] {
 		hold.Then = outside.HoldPlace(second)
 		all = append(all, hold)
 	}
-	if left := len(seconds) - r.pairs; left > 0 {
+	if left := len(seconds) - r.Pairs; left > 0 {
 		s.Caveats = append(s.Caveats, fmt.Sprintf("left untried: %s of holds, which -pairs %d adds, with the first %s", checker.Plural(left, "pair"), len(seconds), place.Place))
 	}
 	return all

@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/internal/app/invariant"
 	"simulacrum/internal/app/upstream"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
@@ -43,56 +45,35 @@ is not simulated. A run with -upstream has no recording.
 
 `
 
-// defaultSeeds is the number of runs with random faults if -seeds is not given.
-const defaultSeeds = 20
-
 // options are the parsed command line.
 type options struct {
-	sweep      flags.Options // seeds, jobs, budget and output
-	cluster    live.Config
-	upstream   string   // "" selects the simulated database
-	invariants []string // of -always and of the scenario
-	command    []string
-	setup      string
-	timeout    time.Duration
-
-	findings   bool // only findings fail
-	check      string
-	failedTest *regexp.Regexp // of -known-failures
-
-	ddl        bool
-	eachCommit bool
-	eachRace   bool
-	hold       time.Duration
-	pairs      int
-	accept     []string
-	kinds      []string // of random faults
-	fixed      []outside.FaultSpec
-	filter     outside.Filter
+	Config
+	cluster live.Config
+	ddl     bool
 }
 
 func (o *options) flagSet() *flag.FlagSet {
 	f := flag.NewFlagSet("simulate exec", flag.ContinueOnError)
 	f.SetOutput(io.Discard)
-	f.Func("seeds", fmt.Sprintf("run the seeds `A-B` (default: 1-%d; all with -each-commit and -each-race; 1-1 with -fault)", defaultSeeds), o.sweep.ParseSeeds)
-	f.BoolVar(&o.eachCommit, "each-commit", false, "cut the connection at each commit in turn: seed 2N-1 after commit N, and seed 2N before it")
-	f.BoolVar(&o.eachRace, "each-race", false, "hold a connection at each statement, commit and response in turn, and replay the suite's requests against each other; -isolation defaults to read-committed, or to the level of -upstream")
-	f.IntVar(&o.pairs, "pairs", defaultPairs, "with -each-race: the `number` of second holds that are tried with each place")
+	f.Func("seeds", fmt.Sprintf("run the seeds `A-B` (default: 1-%d; all with -each-commit and -each-race; 1-1 with -fault)", DefaultSeeds), o.Sweep.ParseSeeds)
+	f.BoolVar(&o.EachCommit, "each-commit", false, "cut the connection at each commit in turn: seed 2N-1 after commit N, and seed 2N before it")
+	f.BoolVar(&o.EachRace, "each-race", false, "hold a connection at each statement, commit and response in turn, and replay the suite's requests against each other; -isolation defaults to read-committed, or to the level of -upstream")
+	f.IntVar(&o.Pairs, "pairs", DefaultPairs, "with -each-race: the `number` of second holds that are tried with each place")
 	f.Func("upstream", "run on copies of the PostgreSQL database at this `URL`, which is never changed; local starts a temporary server", func(s string) error {
-		if o.upstream != "" { // reports would show the password of the first
+		if o.Upstream != "" { // reports would show the password of the first
 			return errors.New("the flag is given twice")
 		}
-		o.upstream = s
+		o.Upstream = s
 		return nil
 	})
 	f.Func("hold", fmt.Sprintf("with -each-race: the longest `time` for which a connection is held (default %v)", outside.DefaultHold), func(s string) error {
-		if err := flags.Time(&o.hold)(s); err != nil || o.hold > 0 {
+		if err := flags.Time(&o.Hold)(s); err != nil || o.Hold > 0 {
 			return err
 		}
 		return errors.New("the time must be positive")
 	})
 	f.Func("accept", "accept the races and duplicate commits whose names match this `regexp` as harmless; may be repeated", func(s string) error {
-		o.accept = append(o.accept, s)
+		o.Accept = append(o.Accept, s)
 		if s == "" {
 			return errors.New("an empty expression would accept everything")
 		}
@@ -101,16 +82,16 @@ func (o *options) flagSet() *flag.FlagSet {
 	})
 	o.addVerdictFlags(f)
 	f.BoolVar(&o.ddl, "ddl", false, "also inject faults at the commits of transactions with DDL or TRUNCATE, such as migrations")
-	f.Func("faults", "draw random faults of these `kinds` (default: "+strings.Join(faultKinds, ",")+")", o.parseKinds)
+	f.Func("faults", "draw random faults of these `kinds` (default: "+strings.Join(FaultKinds, ",")+")", o.parseKinds)
 	f.Func("fault", "inject this `fault` instead of random ones, such as 'error 40001 at statement 3'; may be repeated", func(s string) error {
 		fault, err := outside.ParseFault(s)
-		o.fixed = append(o.fixed, fault)
+		o.Fixed = append(o.Fixed, fault)
 		return err
 	})
-	f.Func("match", "inject faults only at statements that match this `regexp`, and at the commits of their transactions", regexpFlag(&o.filter.Match))
-	f.Func("skip", "inject no faults at statements that match this `regexp`, or at the commits of their transactions", regexpFlag(&o.filter.Except))
-	f.StringVar(&o.setup, "setup", "", "run this shell `command` once, without faults; every run starts with the data that it leaves")
-	f.Func("timeout", "wall `time` after which a command is killed and its run fails (default 10m)", flags.Time(&o.timeout))
+	f.Func("match", "inject faults only at statements that match this `regexp`, and at the commits of their transactions", regexpFlag(&o.Filter.Match))
+	f.Func("skip", "inject no faults at statements that match this `regexp`, or at the commits of their transactions", regexpFlag(&o.Filter.Except))
+	f.StringVar(&o.SetupCommand, "setup", "", "run this shell `command` once, without faults; every run starts with the data that it leaves")
+	f.Func("timeout", "wall `time` after which a command is killed and its run fails (default 10m)", flags.Time(&o.Timeout))
 	f.StringVar(&o.cluster.Scenario, "scenario", "live", "the `scenario` that describes the cluster: a name or a file")
 	f.StringVar(&o.cluster.Dialect, "dialect", "", "the SQL `dialect`: postgresql or cockroachdb (default: the scenario's, or else postgresql)")
 	f.Func("isolation", scenarios.IsolationUsage, func(s string) error {
@@ -121,29 +102,29 @@ func (o *options) flagSet() *flag.FlagSet {
 		o.cluster.Pace, err = live.ParsePace(s)
 		return err
 	})
-	f.IntVar(&o.sweep.Jobs, "jobs", runtime.GOMAXPROCS(0), "`runs` at the same time; use 1 if the suite has fixed ports or files")
-	f.Func("budget", "wall `time` after which no more runs are started", flags.Time(&o.sweep.Budget))
-	f.StringVar(&o.sweep.Out, "out", "simulate-out", "`folder` below which a new one is created for reports and recordings")
-	f.StringVar(&o.sweep.JUnit, "junit", "", "write the results to this `file` as JUnit XML")
-	f.BoolVar(&o.sweep.JSON, "json", false, "print one line of JSON for each run, and a summary")
+	f.IntVar(&o.Sweep.Jobs, "jobs", runtime.GOMAXPROCS(0), "`runs` at the same time; use 1 if the suite has fixed ports or files")
+	f.Func("budget", "wall `time` after which no more runs are started", flags.Time(&o.Sweep.Budget))
+	f.StringVar(&o.Sweep.Out, "out", "simulate-out", "`folder` below which a new one is created for reports and recordings")
+	f.StringVar(&o.Sweep.JUnit, "junit", "", "write the results to this `file` as JUnit XML")
+	f.BoolVar(&o.Sweep.JSON, "json", false, "print one line of JSON for each run, and a summary")
 	return f
 }
 
 // addVerdictFlags adds the flags that decide whether a run fails.
 func (o *options) addVerdictFlags(f *flag.FlagSet) {
-	f.BoolVar(&o.findings, "findings", false, "fail on wrong data, duplicate commits and hangs, but not if an injected error only reached the caller")
+	f.BoolVar(&o.Findings, "findings", false, "fail on wrong data, duplicate commits and hangs, but not if an injected error only reached the caller")
 	f.Func("always", "a `query` that must return only true values, or no row, after every commit; may be repeated", func(s string) error {
 		o.cluster.Always = append(o.cluster.Always, s)
 		return nil
 	})
 	f.Func("check", "a shell `command` that checks the data after each run, once the faults have healed", func(s string) error {
-		if o.check != "" || strings.TrimSpace(s) == "" {
+		if o.CheckCommand != "" || strings.TrimSpace(s) == "" {
 			return errors.New("give one command; join several with &&")
 		}
-		o.check = s
+		o.CheckCommand = s
 		return nil
 	})
-	f.Func("known-failures", "ignore the tests that fail without faults; the `regexp` finds a failed test's name in a line of output, such as '--- FAIL: (\\S+)'", regexpFlag(&o.failedTest))
+	f.Func("known-failures", "ignore the tests that fail without faults; the `regexp` finds a failed test's name in a line of output, such as '--- FAIL: (\\S+)'", regexpFlag(&o.FailedTest))
 }
 
 func regexpFlag(re **regexp.Regexp) func(string) error {
@@ -158,33 +139,34 @@ func regexpFlag(re **regexp.Regexp) func(string) error {
 
 func (o *options) parseKinds(s string) error {
 	for kind := range strings.SplitSeq(s, ",") {
-		if kind = strings.TrimSpace(kind); !slices.Contains(faultKinds, kind) {
-			return fmt.Errorf("unknown kind %q: use some of %s", kind, strings.Join(faultKinds, ","))
+		if kind = strings.TrimSpace(kind); !slices.Contains(FaultKinds, kind) {
+			return fmt.Errorf("unknown kind %q: use some of %s", kind, strings.Join(FaultKinds, ","))
 		}
-		o.kinds = append(o.kinds, kind)
+		o.Kinds = append(o.Kinds, kind)
 	}
 	return nil
 }
 
 // parseOptions returns flag.ErrHelp if help was requested, and otherwise only usage errors.
 func parseOptions(args []string) (*options, error) {
-	o := &options{cluster: live.Config{Pace: live.Fast, Epoch: time.Now(), HostClock: true}, timeout: 10 * time.Minute}
+	o := &options{cluster: live.Config{Pace: live.Fast, Epoch: time.Now(), HostClock: true}}
+	o.Timeout = 10 * time.Minute
 	f := o.flagSet()
 	if err := f.Parse(args); errors.Is(err, flag.ErrHelp) {
 		return nil, err
 	} else if err != nil {
 		return nil, &run.UsageError{What: upstream.Redact(err.Error()), Remedy: "simulate exec -help lists the flags"}
 	}
-	o.command, o.filter.WithoutDDL = f.Args(), !o.ddl
+	o.Argv, o.Filter.WithoutDDL = f.Args(), !o.ddl
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
 	given := map[string]bool{}
 	f.Visit(func(f *flag.Flag) { given[f.Name] = true })
-	if given["pairs"] && (!o.eachRace || o.pairs < 0) {
+	if given["pairs"] && (!o.EachRace || o.Pairs < 0) {
 		return nil, &run.UsageError{What: "-pairs is for -each-race, and takes a number from 0 up", Remedy: "write -each-race -pairs 5"}
 	}
-	o.invariants = o.cluster.Always
+	o.Invariants = o.cluster.Always
 	if given["upstream"] {
 		return o, o.checkUpstream(given)
 	}
@@ -192,27 +174,28 @@ func parseOptions(args []string) (*options, error) {
 }
 
 func (o *options) validate() error {
-	switch s := &o.sweep; {
-	case len(o.command) == 0:
+	choosesFaults := o.Kinds != nil || o.Fixed != nil
+	switch s := &o.Sweep; {
+	case len(o.Argv) == 0:
 		return &run.UsageError{What: "the command is missing", Remedy: "put it after the flags: simulate exec -- npm test"}
-	case o.eachCommit && (o.kinds != nil || o.fixed != nil) || o.kinds != nil && o.fixed != nil:
+	case o.EachCommit && choosesFaults, o.Kinds != nil && o.Fixed != nil:
 		return &run.UsageError{What: "-each-commit, -faults and -fault exclude each other", Remedy: "give one of them"}
-	case o.eachRace && (o.eachCommit || o.kinds != nil || o.fixed != nil):
+	case o.EachRace && (o.EachCommit || choosesFaults):
 		return &run.UsageError{What: "-each-race excludes -each-commit, -faults and -fault", Remedy: "give one of them"}
-	case o.ddl && (o.eachRace || slices.ContainsFunc(o.fixed, isHold)):
+	case o.ddl && o.HoldsConnections():
 		return &run.UsageError{What: "connections are not held in transactions with DDL", Remedy: "remove -ddl"}
-	case o.hold != 0 && !o.eachRace:
+	case o.Hold != 0 && !o.EachRace:
 		return &run.UsageError{What: "-hold is for -each-race", Remedy: "add -each-race, or write -fault 'hold connections for 5s'"}
-	case o.hold > outside.MaxHold:
-		return &run.UsageError{What: fmt.Sprintf("a hold of %v", o.hold), Remedy: fmt.Sprintf("use a positive time of at most %v", outside.MaxHold)}
+	case o.Hold > outside.MaxHold:
+		return &run.UsageError{What: fmt.Sprintf("a hold of %v", o.Hold), Remedy: fmt.Sprintf("use a positive time of at most %v", outside.MaxHold)}
 	case s.Jobs < 1:
 		return &run.UsageError{What: "-jobs must be at least 1"}
-	case o.timeout <= 0 || s.Budget < 0:
+	case o.Timeout <= 0 || s.Budget < 0:
 		return &run.UsageError{What: "-timeout and -budget must be positive", Remedy: "write -timeout 90s or -budget 15m"}
 	case s.Last-s.First >= sweep.MaxLiveRuns:
 		return &run.UsageError{What: fmt.Sprintf("-seeds %d-%d is too many runs", s.First, s.Last), Remedy: fmt.Sprintf("use at most %d seeds at a time", sweep.MaxLiveRuns)}
 	}
-	if _, err := osexec.LookPath(o.command[0]); err != nil {
+	if _, err := osexec.LookPath(o.Argv[0]); err != nil {
 		return &run.UsageError{What: upstream.Redact(err.Error()), Remedy: "the command runs without a shell; for one, write -- sh -c 'COMMAND'"}
 	}
 	return nil
@@ -231,18 +214,67 @@ func (o *options) checkScenario() error {
 	if o.cluster.Dialect == "" && s.Dialect == "" {
 		o.cluster.Dialect = scenarios.DialectPostgres
 	}
-	for _, f := range o.fixed {
+	for _, f := range o.Fixed {
 		if f.Action != outside.ClusterFault {
 			continue
 		}
-		if err := checkClusterFault(f.Plan, s.Spec().Places()); err != nil {
+		if err := CheckClusterFault(f.Plan, s.Spec().Places()); err != nil {
 			return &run.UsageError{What: "-fault: " + err.Error()}
 		}
 	}
 	s.Always = slices.Concat(s.Always, o.cluster.Always)
-	o.invariants = s.Always
+	o.Invariants = s.Always
 	if _, err := s.Spec().Validate(); err != nil {
 		return &run.UsageError{What: err.Error()}
 	}
 	return o.configureRaces(s)
+}
+
+// configureRaces combines the flags for races with the scenario's table [races].
+func (o *options) configureRaces(s *scenarios.Scenario) error {
+	searches := o.HoldsConnections()
+	hasLevel := o.cluster.Isolation != "" || s.Isolation != ""
+	if !searches && (o.Accept == nil || !hasLevel) {
+		return nil // without a weak level, -accept applies only to duplicate commits
+	}
+	races := *cmp.Or(s.Races, &scenarios.Races{})
+	races.Accept, races.Hold = slices.Concat(races.Accept, o.Accept), cmp.Or(scenarios.Duration(o.Hold), races.Hold)
+	o.cluster.Races, s.Races, o.Accept = &races, &races, races.Accept
+	if searches {
+		o.cluster = o.cluster.ForRaces(s)
+	}
+	if _, err := s.Spec().Validate(); err != nil {
+		return &run.UsageError{What: err.Error()}
+	}
+	return nil
+}
+
+// checkUpstream refuses what needs the simulator. given has the names of the flags on the command line.
+func (o *options) checkUpstream(given map[string]bool) error {
+	refuse := func(what string) error {
+		return &run.UsageError{What: what + " needs the simulated database", Remedy: "remove it, or remove -upstream"}
+	}
+	if strings.TrimSpace(o.Upstream) == "" {
+		return &run.UsageError{What: "-upstream is empty", Remedy: "give the URL of a database, or local"}
+	}
+	for _, name := range []string{"scenario", "dialect", "pace"} {
+		if given[name] {
+			return refuse("-" + name)
+		}
+	}
+	if i := slices.IndexFunc(o.Kinds, IsClusterKind); i >= 0 {
+		return refuse("-faults " + o.Kinds[i])
+	}
+	for _, f := range o.Fixed {
+		if f.Action == outside.ClusterFault {
+			return refuse("-fault " + run.Quote(f.String()))
+		}
+	}
+	for _, query := range o.cluster.Always {
+		if err := invariant.Validate(query); err != nil {
+			return &run.UsageError{What: "-always: " + err.Error()}
+		}
+	}
+	o.Isolation = o.cluster.Isolation
+	return nil
 }

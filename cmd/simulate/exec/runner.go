@@ -14,10 +14,8 @@ import (
 	"simulacrum/checker"
 	"simulacrum/internal/app/racesearch"
 	"simulacrum/internal/app/upstream"
-	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/cli/output"
-	"simulacrum/simtest/live"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/sweep"
 )
@@ -72,21 +70,19 @@ func (r *suiteRunner) folder(seed uint64) string {
 // invariants then.
 func (r *suiteRunner) newSetupTrial() *trial {
 	t := r.newTrial(1, nil)
-	t.command, t.check, t.failedTest, t.isSetup = shellCommand(r.setup), "", nil, true
-	if r.server == nil {
-		t.cluster.Always = nil
-	}
+	t.command, t.check, t.failedTest, t.isSetup = shellCommand(r.SetupCommand), "", nil, true
+	t.cluster.WithoutInvariants = true
 	return t
 }
 
 // newTrial returns a trial of the suite in the current phase.
 func (r *suiteRunner) newTrial(seed uint64, faults []outside.FaultSpec) *trial {
 	t := trial{
-		cluster: r.cluster, command: r.command, seed: seed, faults: faults, filter: r.filter, timeout: r.timeout,
-		check: r.check, failedTest: r.failedTest, known: r.known, server: r.server, template: r.template, gate: &r.gate,
+		config: r.Config, command: r.Argv, seed: seed, faults: faults, filter: r.Filter, timeout: r.Timeout,
+		check: r.CheckCommand, failedTest: r.FailedTest, known: r.known, server: r.server, template: r.template, gate: &r.gate,
 	}
 	t.cluster.Dir, t.cluster.Past = r.folder(seed), r.past
-	if r.setup == "" { // the recording of -setup replays exactly only with its own seed and epoch
+	if r.SetupCommand == "" { // the recording of -setup replays exactly only with its own seed and epoch
 		t.cluster.Seed, t.cluster.Epoch = seed, time.Now()
 	}
 	return &t
@@ -127,7 +123,7 @@ func (r *suiteRunner) runSeed(seed uint64) (*run.Result, error) {
 			res.Goals[i].Count = 0 // the suite could not have shown a race
 		}
 	}
-	if err == nil && r.findings {
+	if err == nil && r.Findings {
 		goal := run.EventCount{Check: checkCommand, Kind: "a result other than an injected error", Always: true}
 		if !s.untested {
 			goal.Count = 1
@@ -137,7 +133,7 @@ func (r *suiteRunner) runSeed(seed uint64) (*run.Result, error) {
 	if err == nil && res.Exit == run.ExitOK && res.Triage == nil {
 		return res, os.RemoveAll(s.dir)
 	}
-	if faults := s.injectedFaults(); len(faults) > 0 && (!r.eachRace || faults[0].Hold != r.faults(seed)[0].Hold) {
+	if faults := s.injectedFaults(); len(faults) > 0 && (!r.EachRace || faults[0].Hold != r.faults(seed)[0].Hold) {
 		r.repeatFlags.Store(seed, r.faultFlags(faults))
 	}
 	return res, err
@@ -148,9 +144,9 @@ func (r *suiteRunner) runAndClassify(seed uint64) (s *session, err error) {
 	done := r.groups.start(seed)
 	defer done()
 	switch {
-	case r.eachRace && seed == r.replaySeed():
+	case r.EachRace && seed == r.replaySeed():
 		return r.replayRequests(seed)
-	case r.eachRace:
+	case r.EachRace:
 		s, err = r.searchPlace(seed)
 	default:
 		s, err = r.runByName(seed)
@@ -176,7 +172,7 @@ func (r *suiteRunner) runAndClassify(seed uint64) (s *session, err error) {
 func (r *suiteRunner) requireFaults(s *session, res *run.Result) {
 	isFault := func(ob run.Obligation) bool { return ob.Kind == "injection" || ob.Kind == "fault" }
 	res.Obligations = slices.DeleteFunc(res.Obligations, isFault)
-	if r.fixed == nil {
+	if r.Fixed == nil {
 		return
 	}
 	add := func(name string, effects int64) {
@@ -189,7 +185,7 @@ func (r *suiteRunner) requireFaults(s *session, res *run.Result) {
 			add(in.Name(), in.Effects)
 		}
 	}
-	for _, f := range s.clusterFaults {
+	for _, f := range s.ClusterFaults {
 		add(f.Fault.Kind.String(), f.Count) // its time differs between runs
 	}
 }
@@ -198,7 +194,7 @@ func (r *suiteRunner) requireFaults(s *session, res *run.Result) {
 // without faults. If none of those recurs, as with random table names, it falls back to their numbers.
 func (r *suiteRunner) runByName(seed uint64) (*session, error) {
 	numbered := r.faults(seed)
-	if r.fixed != nil {
+	if r.Fixed != nil {
 		return r.runSuite(seed, numbered)
 	}
 	var named []outside.FaultSpec
@@ -221,11 +217,11 @@ func (r *suiteRunner) runByName(seed uint64) (*session, error) {
 // replaceHint returns the words that introduce -fault flags, which exclude other choices of faults.
 func (r *suiteRunner) replaceHint() string {
 	switch {
-	case r.eachCommit:
+	case r.EachCommit:
 		return "replace -each-commit with"
-	case r.eachRace:
+	case r.EachRace:
 		return "replace -each-race and its flags with"
-	case r.kinds != nil:
+	case r.Kinds != nil:
 		return "replace -faults with"
 	}
 	return "use"
@@ -235,7 +231,7 @@ func (r *suiteRunner) replaceHint() string {
 func (r *suiteRunner) faultFlags(faults []outside.FaultSpec) string {
 	var flags []string
 	for _, f := range faults {
-		if (outside.FaultSpec{Filter: f.Filter}).String() == (outside.FaultSpec{Filter: r.filter}).String() {
+		if (outside.FaultSpec{Filter: f.Filter}).String() == (outside.FaultSpec{Filter: r.Filter}).String() {
 			f.Filter = outside.Filter{}
 		}
 		flags = append(flags, "-fault "+run.Quote(f.String()))
@@ -251,7 +247,7 @@ func (r *suiteRunner) commandLine(args []string) string {
 	line := r.console.Name() + " exec"
 	for _, arg := range args {
 		if r.server != nil {
-			arg = r.server.Scrub(strings.ReplaceAll(arg, r.upstream, upstream.Redact(r.upstream)))
+			arg = r.server.Scrub(strings.ReplaceAll(arg, r.Upstream, upstream.Redact(r.Upstream)))
 		}
 		if arg == "" {
 			line += " ''"
@@ -264,23 +260,23 @@ func (r *suiteRunner) commandLine(args []string) string {
 
 // isRecorded reports whether the folder of a run has a recording.
 func (r *suiteRunner) isRecorded(seed uint64) bool {
-	_, err := os.Stat(filepath.Join(r.folder(seed), live.ScenarioFile))
+	_, err := os.Stat(filepath.Join(r.folder(seed), ScenarioFile))
 	return err == nil
 }
 
 // ReplayCommand implements sweep.LiveRunner. Without a recording, it runs the suite with the seed again.
 func (r *suiteRunner) ReplayCommand(seed uint64) string {
-	if !r.isRecorded(seed) && (r.failed != nil || r.sweep.Sweep && r.sweep.First == r.sweep.Last) {
+	if !r.isRecorded(seed) && (r.failed != nil || r.Sweep.Sweep && r.Sweep.First == r.Sweep.Last) {
 		return r.Command()
 	}
 	if !r.isRecorded(seed) {
-		flags := r.args[:len(r.args)-len(r.command)]
+		flags := r.args[:len(r.args)-len(r.Argv)]
 		if n := len(flags); n > 0 && flags[n-1] == "--" {
 			flags = flags[:n-1]
 		}
-		return r.commandLine(slices.Concat(flags, []string{"-seeds", fmt.Sprintf("%d-%[1]d", seed), "--"}, r.command))
+		return r.commandLine(slices.Concat(flags, []string{"-seeds", fmt.Sprintf("%d-%[1]d", seed), "--"}, r.Argv))
 	}
-	return r.console.Name() + " -scenario " + run.Quote(filepath.Join(r.folder(seed), live.ScenarioFile))
+	return r.console.Name() + " -scenario " + run.Quote(filepath.Join(r.folder(seed), ScenarioFile))
 }
 
 // Explain implements sweep.LiveRunner.
@@ -289,7 +285,7 @@ func (r *suiteRunner) Explain(res *run.Result) string {
 	for _, v := range res.Verdicts {
 		if v.Exit() != run.ExitOK && len(v.Details) > 0 {
 			b.WriteString(strings.TrimRight(v.Details[0], "\n") + "\n")
-			if v.Check == scenarios.CheckRaces || v.Check == checkDuplicates || v.Check == checkInterleavings { // each is another pattern
+			if v.Check == racesearch.Check || v.Check == checkDuplicates || v.Check == checkInterleavings { // each is another pattern
 				b.WriteString(strings.Join(v.Details[1:], ""))
 			}
 		}
@@ -299,7 +295,7 @@ func (r *suiteRunner) Explain(res *run.Result) string {
 	} else if r.failed == nil && r.isRecorded(res.Seed) {
 		fmt.Fprintf(&b, "to run the command under the same faults again, use -seeds %d-%[1]d\n", res.Seed)
 	}
-	if res.Triage != nil && res.Triage.Class == run.ClassError && !r.findings {
+	if res.Triage != nil && res.Triage.Class == run.ClassError && !r.Findings {
 		b.WriteString("if the suite need not survive this error, use -findings, or exclude its statements with -skip REGEXP\n")
 	}
 	if !r.isRecorded(res.Seed) {

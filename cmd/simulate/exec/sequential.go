@@ -19,7 +19,6 @@ import (
 	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/app/racesearch"
 	"simulacrum/simtest/cli/output"
-	"simulacrum/simtest/live"
 	"simulacrum/simtest/run"
 )
 
@@ -57,9 +56,9 @@ func (r *suiteRunner) replayRequests(seed uint64) (*session, error) {
 		return s, err
 	}
 	leave := r.gate.enter(false) // the replay takes the suite's locks
-	ctx, cancel := context.WithTimeout(r.ctx, r.timeout)
+	ctx, cancel := context.WithTimeout(r.ctx, r.Timeout)
 	defer cancel()
-	found, err := s.recorder.Search(ctx, interleave.Config{Open: t.openForReplay, Always: r.invariants, Selects: r.selectsRequest})
+	found, err := s.recorder.Search(ctx, interleave.Config{Open: t.openForReplay, Always: r.Invariants, Selects: r.selectsRequest})
 	leave()
 	v := checker.Verdict{Check: checkInterleavings, Valid: checker.OK, Unjudged: found.Trials == 0}
 	v.Summary = fmt.Sprintf("%s of requests in %s", checker.Plural(found.Requests, "kind"), checker.Plural(found.Trials, "interleaving"))
@@ -81,11 +80,11 @@ func (r *suiteRunner) replayRequests(seed uint64) (*session, error) {
 
 // discardRecording removes a recording whose replay would pass, since it lacks the interleavings.
 func (s *session) discardRecording() error {
-	if s.simulated == nil || s.Verdicts[len(s.Verdicts)-1].Valid == checker.OK {
+	if s.Report == nil || s.Verdicts[len(s.Verdicts)-1].Valid == checker.OK {
 		return nil
 	}
-	s.simulated = nil
-	return errors.Join(os.Remove(filepath.Join(s.dir, live.ScenarioFile)), os.Remove(filepath.Join(s.dir, live.LogFile)))
+	s.Report = nil
+	return errors.Join(os.Remove(filepath.Join(s.dir, ScenarioFile)), os.Remove(filepath.Join(s.dir, LogFile)))
 }
 
 func (t *trial) openForReplay() (interleave.Database, error) {
@@ -93,14 +92,14 @@ func (t *trial) openForReplay() (interleave.Database, error) {
 		return replayCopy{copy: t.template, isolation: t.isolation()}.Clone()
 	}
 	config := t.cluster
-	config.Dir, config.Always = "", nil
-	cluster, err := live.Start(config)
+	config.Dir, config.WithoutInvariants = "", true
+	cluster, err := t.config.Simulator(config)
 	return simulatedDatabase{cluster}, err
 }
 
 // selectsRequest applies -match and -skip.
 func (r *suiteRunner) selectsRequest(statements []string) bool {
-	match, except := r.filter.Match, r.filter.Except
+	match, except := r.Filter.Match, r.Filter.Except
 	return (match == nil || slices.ContainsFunc(statements, match.MatchString)) && (except == nil || !slices.ContainsFunc(statements, except.MatchString))
 }
 

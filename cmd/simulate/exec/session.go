@@ -17,14 +17,9 @@ import (
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/interleave"
 	"simulacrum/internal/app/invariant"
-	"simulacrum/internal/app/monitor"
 	"simulacrum/internal/app/upstream"
-	"simulacrum/nemesis"
-	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
-	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/cli/output"
-	"simulacrum/simtest/live"
 	"simulacrum/simtest/run"
 )
 
@@ -46,11 +41,11 @@ const (
 
 // trial is one run of a command on a new database.
 type trial struct {
-	cluster  live.Config
+	config   *Config
+	cluster  ClusterConfig    // its Dir and Upgraded also apply to a real server
 	server   *upstream.Server // nil for the simulated database
 	template *upstream.Copy   // likewise
 	isSetup  bool
-	upgraded bool // every transaction is serializable
 	records  bool // the session gets a recorder
 	gate     *runGate
 	alone    bool // no other run may execute meanwhile
@@ -68,13 +63,11 @@ type trial struct {
 
 // session is a finished trial. Until triage, its first verdict is that on the command.
 type session struct {
-	monitor.Result
-	simulated     *scenarios.Result // nil if the run has no recording
-	clusterFaults []nemesis.Report
+	Outcome // its Report is nil if the run has no recording
 
 	trial  *trial
 	dir    string
-	counts scenarios.Counts
+	counts inject.Counts
 	wall   time.Duration
 
 	recorder   *interleave.Recorder // of the command's requests, or nil
@@ -270,9 +263,9 @@ func (s *session) finding() *checker.Verdict {
 }
 
 // injected returns the injections that were reached, in the order of their times.
-func (s *session) injected() []*scenarios.Injection {
-	all := slices.DeleteFunc(slices.Clone(s.Injections), func(in *scenarios.Injection) bool { return in.At == 0 })
-	slices.SortStableFunc(all, func(a, b *scenarios.Injection) int { return cmp.Compare(a.At, b.At) })
+func (s *session) injected() []*inject.Injection {
+	all := slices.DeleteFunc(slices.Clone(s.Injections), func(in *inject.Injection) bool { return in.At == 0 })
+	slices.SortStableFunc(all, func(a, b *inject.Injection) int { return cmp.Compare(a.At, b.At) })
 	return all
 }
 
@@ -303,7 +296,7 @@ func (s *session) timelines() string {
 
 // judgeFaults makes a run vacuous if none of its faults was injected: it has tested nothing.
 func (s *session) judgeFaults() checker.Verdict {
-	if len(s.clusterFaults) > 0 || slices.ContainsFunc(s.Injections, func(in *scenarios.Injection) bool { return in.Effects > 0 }) {
+	if len(s.ClusterFaults) > 0 || slices.ContainsFunc(s.Injections, func(in *inject.Injection) bool { return in.Effects > 0 }) {
 		return checker.Verdict{Check: checkInjected, Valid: checker.OK, Summary: "faults were injected"}
 	}
 	var names []string
@@ -316,13 +309,11 @@ func (s *session) judgeFaults() checker.Verdict {
 // conclude returns a session's result. If it failed, its folder also gets a report.
 func (r *suiteRunner) conclude(s *session) (*run.Result, error) {
 	s.Caveats = slices.Compact(slices.Sorted(slices.Values(s.Caveats)))
-	if s.simulated == nil {
+	if s.Report == nil {
 		return s.concludeUnrecorded(r.ReplayCommand(s.trial.seed))
 	}
-	q := run.Request{Scenario: filepath.Join(s.dir, live.ScenarioFile), Seed: s.simulated.Seed, Out: s.dir, Program: r.console.Name(), Failures: true}
-	s.simulated.Verdicts, s.simulated.Injections = s.Verdicts, s.Injections
-	s.simulated.AddCaveats(s.Caveats...)
-	res, err := runner.Finish(q, s.simulated, s.wall)
+	q := run.Request{Scenario: filepath.Join(s.dir, ScenarioFile), Out: s.dir, Program: r.console.Name(), Failures: true}
+	res, err := s.Report(q, s.Result, s.wall)
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/internal/app/race"
-	"simulacrum/scenarios"
+	"simulacrum/internal/app/racesearch"
 	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
@@ -157,7 +157,7 @@ func (r *suiteRunner) evidenceOf(s *session) (evidence, error) {
 	file := filepath.Join(s.dir, outputFile)
 	quotes, quotesErr := matchLines(file, injectedError)
 	timeouts, timeoutsErr := matchLines(file, testTimeout)
-	tests, testsErr := matchLines(file, cmp.Or(r.failedTest, commonFailedTest))
+	tests, testsErr := matchLines(file, cmp.Or(r.FailedTest, commonFailedTest))
 	e.quoted = len(quotes) > 0
 	e.testTimedOut = len(timeouts) > 0
 	e.tests = tests
@@ -207,15 +207,15 @@ func (r *suiteRunner) assignClass(s *session, e evidence) error {
 		d.reason = "an injected error reached the caller"
 	}
 	switch v.Summary = output.Cut(d.reason + ": " + v.Summary); {
-	case d.class == run.ClassDelay && (r.eachRace || r.findings):
+	case d.class == run.ClassDelay && (r.EachRace || r.Findings):
 		v.Valid, v.Unjudged = checker.OK, true
 		s.triage.Group, s.onlyDelayed = d.reason, true
 		s.Caveats = append(s.Caveats, "a test that a mere delay fails cannot show a race: try a shorter -hold")
-	case r.findings && d.class == run.ClassUnexplained:
+	case r.Findings && d.class == run.ClassUnexplained:
 		v.Valid = checker.Unknown
-	case r.findings && d.class == run.ClassError:
+	case r.Findings && d.class == run.ClassError:
 		v.Valid, v.Unjudged = checker.OK, true
-		if r.check == "" && !slices.ContainsFunc(s.Verdicts, func(v checker.Verdict) bool { return v.Check == checkAlways }) {
+		if r.CheckCommand == "" && !slices.ContainsFunc(s.Verdicts, func(v checker.Verdict) bool { return v.Check == checkAlways }) {
 			s.untested = true
 			s.Caveats = append(s.Caveats, "a test that ends with an injected error does not check the data that it leaves: use -always or -check")
 		}
@@ -252,7 +252,7 @@ func (r *suiteRunner) judgeDuplicates(s *session) {
 		case r.accepts(name):
 		case !d.Harmful:
 			s.Caveats = append(s.Caveats, "possibly "+text)
-		case !r.findings && checker.Worst(s.Verdicts...) != checker.Violation:
+		case !r.Findings && checker.Worst(s.Verdicts...) != checker.Violation:
 			s.Caveats = append(s.Caveats, text+"; -findings fails on this")
 		default:
 			if v.Summary == "" {
@@ -269,7 +269,7 @@ func (r *suiteRunner) judgeDuplicates(s *session) {
 // findingGroup describes a violation without what varies between runs.
 func findingGroup(v *checker.Verdict, faults []outside.FaultSpec) string {
 	switch v.Check {
-	case checkDuplicates, scenarios.CheckRaces:
+	case checkDuplicates, racesearch.Check:
 		return v.Summary
 	case checkTimeout:
 		return "the program hangs" + lastPlace(faults)

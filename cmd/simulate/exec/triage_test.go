@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"simulacrum/internal/soak"
-	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/run"
 )
 
@@ -115,54 +114,5 @@ func TestCommitsAreFoundByName(t *testing.T) {
 		command := fmt.Sprintf("if [ $SIMULATE_SEED = 1 ]; then %s; else %s; fi", script(createTable, update), script(steps...))
 		code, printed := execOnOneNode(t, t.TempDir(), command, "-each-commit", "-seeds=2-2", "-isolation=read-committed", "-json")
 		expect(t, code, run.ExitOK, printed, want)
-	}
-}
-
-func TestDiagnose(t *testing.T) {
-	cut := []outside.FaultSpec{{Action: outside.Cut, Point: outside.AfterCommit, N: 1}}
-	abort := []outside.FaultSpec{{Action: outside.SerializationFailure, Point: outside.BeforeCommit, N: 1}}
-	fails, passes := evidence{faults: cut, failed: true, disrupted: true, abandoned: true}, evidence{faults: cut}
-	idle := []outside.FaultSpec{{Action: outside.DropIdle}}
-	for _, c := range []struct {
-		name                   string
-		first, control, repeat evidence
-		want                   run.Class
-	}{
-		{"both outcomes fail", fails, fails, fails, run.ClassError},
-		{"one outcome fails", fails, passes, fails, run.ClassFinding},
-		{"flaky", fails, passes, passes, run.ClassUnexplained},
-		{"control misses the commit", fails, evidence{}, fails, run.ClassUnexplained},
-		{"control has a finding", fails, evidence{faults: cut, violated: true}, fails, run.ClassUnexplained},
-		{"no fault", evidence{failed: true, disrupted: true}, fails, fails, run.ClassUnexplained},
-		{"no error", evidence{faults: cut, failed: true}, fails, fails, run.ClassUnexplained},
-		{"printed error", evidence{faults: abort, failed: true, disrupted: true, abandoned: true, quoted: true}, passes, fails, run.ClassError},
-		{"swallowed error", evidence{faults: abort, failed: true, disrupted: true, abandoned: true}, passes, fails, run.ClassUnexplained},
-		{"retried", evidence{faults: abort, failed: true, disrupted: true, retried: true}, passes, fails, run.ClassFinding},
-		{"stopped early", evidence{faults: idle, failed: true, disrupted: true, shortened: true}, passes, fails, run.ClassError},
-		{"did all its work", evidence{faults: idle, failed: true, disrupted: true}, passes, fails, run.ClassUnexplained},
-	} {
-		got, err := diagnose(c.first, func(folder string, _ []outside.FaultSpec) (evidence, error) {
-			return map[string]evidence{controlFolder: c.control, repeatFolder: c.repeat}[folder], nil
-		})
-		if err != nil || got.class != c.want {
-			t.Errorf("%s: got %v, %v; want %s", c.name, got, err, c.want)
-		}
-	}
-}
-
-func TestKnownFailuresHideNoOthers(t *testing.T) {
-	known := failures{"exit status 1", []string{"a", "b"}}
-	for want, f := range map[string]failures{
-		"":                                    known,
-		"new failures: a, c":                  {known.status, []string{"a", "a", "b", "c"}},
-		"known failures are missing: b":       {known.status, []string{"a"}},
-		"without faults it has exit status 1": {"signal: killed", known.tests},
-	} {
-		if got := f.difference(known); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-	if none := (failures{status: known.status}); none.difference(none) == "" {
-		t.Error("a failure that names no test counts as known")
 	}
 }

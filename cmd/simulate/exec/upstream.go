@@ -15,53 +15,21 @@ import (
 	"simulacrum/checker/report"
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/interleave"
-	"simulacrum/internal/app/invariant"
 	"simulacrum/internal/app/monitor"
 	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/app/racesearch"
 	"simulacrum/internal/app/upstream"
-	"simulacrum/scenarios"
-	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
 )
 
 // upstreamCaveat states what a run on a real server leaves out.
 const upstreamCaveat = "-upstream cannot replay a run exactly, crash nodes or lose regions, or check the order of all transactions; it judges races only around holds"
 
-// checkUpstream refuses what needs the simulator. given has the names of the flags on the command line.
-func (o *options) checkUpstream(given map[string]bool) error {
-	refuse := func(what string) error {
-		return &run.UsageError{What: what + " needs the simulated database", Remedy: "remove it, or remove -upstream"}
-	}
-	if strings.TrimSpace(o.upstream) == "" {
-		return &run.UsageError{What: "-upstream is empty", Remedy: "give the URL of a database, or local"}
-	}
-	for _, name := range []string{"scenario", "dialect", "pace"} {
-		if given[name] {
-			return refuse("-" + name)
-		}
-	}
-	if i := slices.IndexFunc(o.kinds, isClusterKind); i >= 0 {
-		return refuse("-faults " + o.kinds[i])
-	}
-	for _, f := range o.fixed {
-		if f.Action == outside.ClusterFault {
-			return refuse("-fault " + run.Quote(f.String()))
-		}
-	}
-	for _, query := range o.cluster.Always {
-		if err := invariant.Validate(query); err != nil {
-			return &run.UsageError{What: "-always: " + err.Error()}
-		}
-	}
-	o.cluster.Races = &scenarios.Races{Strict: true, Accept: o.accept, Hold: scenarios.Duration(o.hold)}
-	return nil
-}
-
 // openServer connects to the server of -upstream, and makes the copy from which all runs start. The
 // user's database must be without sessions only during this call.
 func (r *suiteRunner) openServer() (err error) {
-	r.server, err = upstream.Open(r.ctx, r.upstream)
+	r.server, err = upstream.Open(r.ctx, r.Upstream)
 	if err == nil {
 		r.template, err = r.server.Copy()
 	}
@@ -87,7 +55,7 @@ func scrubFile(name string, server *upstream.Server) error {
 }
 
 func (t *trial) isolation() upstream.Isolation {
-	return upstream.Isolation{Default: strings.ReplaceAll(t.cluster.Isolation, "-", " "), Upgrade: t.upgraded}
+	return upstream.Isolation{Default: strings.ReplaceAll(t.config.Isolation, "-", " "), Upgrade: t.cluster.Upgraded}
 }
 
 type serverDatabase struct {
@@ -103,7 +71,8 @@ func (t *trial) startOnServer() (database, error) {
 		d.copy, err = t.template.Clone()
 	}
 	if err == nil {
-		d.Session, err = monitor.Start(monitor.Config{Copy: d.copy, Isolation: t.isolation(), Races: racesearch.Config(*t.cluster.Races), Always: t.cluster.Always})
+		races := racesearch.Config{Strict: true, Accept: t.config.Accept, Hold: spec.Duration(t.config.Hold)}
+		d.Session, err = monitor.Start(monitor.Config{Copy: d.copy, Isolation: t.isolation(), Races: races, Always: t.config.Invariants})
 	}
 	return d, err
 }

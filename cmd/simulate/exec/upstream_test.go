@@ -84,7 +84,7 @@ func TestUpstream(t *testing.T) {
 	}{
 		{"duplicate", script("retry " + increment), []string{lost, "-findings"}, run.ExitSafety, "committed twice: UPDATE kept"},
 		{"function", script("retry SELECT pay()"), []string{lost, "-findings", "-setup", script(function)}, run.ExitSafety, "inserted further rows"},
-		{"retry", script("retry "+increment, "assert SELECT n = 2 FROM kept"), []string{"-fault=error 40001 before commit 1", "-always=SELECT n < 3 FROM kept"}, run.ExitOK, upstreamCaveat},
+		{"retry", script("retry "+increment, "assert SELECT n = 2 FROM kept"), []string{"-fault=error 40001 before commit 1", "-always=SELECT n < 3 FROM kept"}, run.ExitOK, "-upstream cannot replay a run exactly"},
 		{"always", script("retry "+increment, "do DELETE FROM kept"), []string{lost, "-accept=twice", "-always=SELECT n < 3 FROM kept"}, run.ExitSafety, "an invariant is broken"},
 		{"row without columns", script("do " + increment), []string{"-always=SELECT FROM kept WHERE n > 1"}, run.ExitSafety, "returned ()"},
 		{"idle invariant", script(createTable, "do DELETE FROM t"), []string{"-always=SELECT n < 3 FROM kept"}, run.ExitVacuous, "no commit changed the tables"},
