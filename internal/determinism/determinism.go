@@ -25,7 +25,7 @@ var (
 	scope  = []string{"sim", "db", "cluster", "nemesis", "checker", "workloads", "scenarios", "simtest/world", "simtest/spec", "simtest/harness", "simtest/measure", "internal/app", "internal/excuse", "internal/swarm"}
 	except = []string{
 		"sim/env/realenv", "sim/env/envtest", "sim/disk/crashtest", "checker/history", "checker/report",
-		"internal/app/interleave", "internal/app/invariant", "internal/app/monitor", "internal/app/pgproxy", "internal/app/upstream",
+		"internal/app/interleave", "internal/app/invariant", "internal/app/monitor", "internal/app/pgproxy", "internal/app/suite", "internal/app/upstream",
 	}
 )
 

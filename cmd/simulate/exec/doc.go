@@ -1,32 +1,5 @@
 // Package exec is the subcommand simulate exec, which runs a test suite in any language against a
 // simulated cluster or a real PostgreSQL, under faults.
 //
-//	-setup, once --> recording --replayed into each new cluster--.
-//	                                                             v
-//	the suite without faults --> counts of statements and commits --> one run per seed (package sweep)
-//
-// Each run is a session of package live, with the suite as a child process. Faults are tied to the
-// suite's statements and commits instead of to times, so they hit a suite of any length. A seed
-// determines the faults, but not the suite's timing: only the recording repeats a run exactly.
-//
-// With -upstream, package monitor takes the place of package live, and a template database that of
-// the recording of -setup. Both report to the packages below internal/app, which schedule and explain.
-//
-// With -each-race, a seed is a place: see searchPlace. One seed replays recorded requests instead: see
-// package interleave.
-//
-// Most tests fail on any injected error, so each failed run is classified: see diagnose. A failure
-// that parallel runs may have caused must also repeat without them: see classify.
-//
-// A control run gives the interrupted commit the opposite outcome. The first of these observations
-// that applies decides the class:
-//
-//   - no client received an error or lost its connection: unexplained.
-//   - the control run passes, so the data made the difference: finding if the failure repeats,
-//     otherwise unexplained.
-//   - the program retried all that was interrupted, and the command still fails: the same.
-//   - the program neither retried after an injected 40001 nor printed it: unexplained.
-//   - after a crash, a partition or dropped connections, the suite ran as many statements and
-//     commits as without faults: unexplained.
-//   - anything else: error reached the caller.
+// It parses and checks the flags. Package internal/app/suite has the search, and describes its design.
 package exec

@@ -9,6 +9,7 @@ import (
 	"os/signal"
 	"syscall"
 
+	"simulacrum/internal/app/suite"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 )
@@ -30,5 +31,5 @@ func Main(c *output.Console, args []string) int {
 	signaled, restore := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer restore()
 	o.Simulator = simulator(o.cluster)
-	return Run(signaled, c, o.Config, args)
+	return suite.Run(signaled, c, o.Config, args)
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"simulacrum/internal/app/invariant"
+	"simulacrum/internal/app/suite"
 	"simulacrum/internal/app/upstream"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
@@ -47,7 +48,7 @@ is not simulated. A run with -upstream has no recording.
 
 // options are the parsed command line.
 type options struct {
-	Config
+	suite.Config
 	cluster live.Config
 	ddl     bool
 }
@@ -55,10 +56,10 @@ type options struct {
 func (o *options) flagSet() *flag.FlagSet {
 	f := flag.NewFlagSet("simulate exec", flag.ContinueOnError)
 	f.SetOutput(io.Discard)
-	f.Func("seeds", fmt.Sprintf("run the seeds `A-B` (default: 1-%d; all with -each-commit and -each-race; 1-1 with -fault)", DefaultSeeds), o.Sweep.ParseSeeds)
+	f.Func("seeds", fmt.Sprintf("run the seeds `A-B` (default: 1-%d; all with -each-commit and -each-race; 1-1 with -fault)", suite.DefaultSeeds), o.Sweep.ParseSeeds)
 	f.BoolVar(&o.EachCommit, "each-commit", false, "cut the connection at each commit in turn: seed 2N-1 after commit N, and seed 2N before it")
 	f.BoolVar(&o.EachRace, "each-race", false, "hold a connection at each statement, commit and response in turn, and replay the suite's requests against each other; -isolation defaults to read-committed, or to the level of -upstream")
-	f.IntVar(&o.Pairs, "pairs", DefaultPairs, "with -each-race: the `number` of second holds that are tried with each place")
+	f.IntVar(&o.Pairs, "pairs", suite.DefaultPairs, "with -each-race: the `number` of second holds that are tried with each place")
 	f.Func("upstream", "run on copies of the PostgreSQL database at this `URL`, which is never changed; local starts a temporary server", func(s string) error {
 		if o.Upstream != "" { // reports would show the password of the first
 			return errors.New("the flag is given twice")
@@ -82,7 +83,7 @@ func (o *options) flagSet() *flag.FlagSet {
 	})
 	o.addVerdictFlags(f)
 	f.BoolVar(&o.ddl, "ddl", false, "also inject faults at the commits of transactions with DDL or TRUNCATE, such as migrations")
-	f.Func("faults", "draw random faults of these `kinds` (default: "+strings.Join(FaultKinds, ",")+")", o.parseKinds)
+	f.Func("faults", "draw random faults of these `kinds` (default: "+strings.Join(suite.FaultKinds, ",")+")", o.parseKinds)
 	f.Func("fault", "inject this `fault` instead of random ones, such as 'error 40001 at statement 3'; may be repeated", func(s string) error {
 		fault, err := outside.ParseFault(s)
 		o.Fixed = append(o.Fixed, fault)
@@ -139,8 +140,8 @@ func regexpFlag(re **regexp.Regexp) func(string) error {
 
 func (o *options) parseKinds(s string) error {
 	for kind := range strings.SplitSeq(s, ",") {
-		if kind = strings.TrimSpace(kind); !slices.Contains(FaultKinds, kind) {
-			return fmt.Errorf("unknown kind %q: use some of %s", kind, strings.Join(FaultKinds, ","))
+		if kind = strings.TrimSpace(kind); !slices.Contains(suite.FaultKinds, kind) {
+			return fmt.Errorf("unknown kind %q: use some of %s", kind, strings.Join(suite.FaultKinds, ","))
 		}
 		o.Kinds = append(o.Kinds, kind)
 	}
@@ -218,7 +219,7 @@ func (o *options) checkScenario() error {
 		if f.Action != outside.ClusterFault {
 			continue
 		}
-		if err := CheckClusterFault(f.Plan, s.Spec().Places()); err != nil {
+		if err := suite.CheckClusterFault(f.Plan, s.Spec().Places()); err != nil {
 			return &run.UsageError{What: "-fault: " + err.Error()}
 		}
 	}
@@ -262,7 +263,7 @@ func (o *options) checkUpstream(given map[string]bool) error {
 			return refuse("-" + name)
 		}
 	}
-	if i := slices.IndexFunc(o.Kinds, IsClusterKind); i >= 0 {
+	if i := slices.IndexFunc(o.Kinds, suite.IsClusterKind); i >= 0 {
 		return refuse("-faults " + o.Kinds[i])
 	}
 	for _, f := range o.Fixed {

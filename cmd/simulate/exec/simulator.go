@@ -5,21 +5,22 @@ import (
 	"time"
 
 	"simulacrum/internal/app/monitor"
+	"simulacrum/internal/app/suite"
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/live"
 	"simulacrum/simtest/run"
 )
 
 // simulator returns a function that starts the clusters of a search with this configuration.
-func simulator(cfg live.Config) Simulator {
-	return func(c ClusterConfig) (Cluster, error) {
+func simulator(cfg live.Config) suite.Simulator {
+	return func(c suite.ClusterConfig) (suite.Cluster, error) {
 		s, err := live.Start(forRun(cfg, c))
 		return searchedSession{s}, err
 	}
 }
 
 // forRun returns the configuration of one cluster of a search.
-func forRun(cfg live.Config, c ClusterConfig) live.Config {
+func forRun(cfg live.Config, c suite.ClusterConfig) live.Config {
 	cfg.Dir = c.Dir
 	cfg.Seed = cmp.Or(c.Seed, cfg.Seed)
 	cfg.Epoch = cmp.Or(c.Epoch, cfg.Epoch)
@@ -40,12 +41,12 @@ type searchedSession struct{ *live.Session }
 
 func (s searchedSession) URL() string { return s.Session.URL("") }
 
-func (s searchedSession) Stop() (Outcome, error) {
+func (s searchedSession) Stop() (suite.Outcome, error) {
 	res, err := s.Session.Stop()
 	if err != nil {
-		return Outcome{}, err
+		return suite.Outcome{}, err
 	}
-	o := Outcome{ClusterFaults: res.Faults, Unsupported: s.Unsupported()}
+	o := suite.Outcome{ClusterFaults: res.Faults, Unsupported: s.Unsupported()}
 	o.Verdicts, o.Injections, o.Races = res.Verdicts, res.Injections, res.RaceSearch()
 	nodes := res.Topology.Nodes
 	for _, n := range nodes {
