@@ -15,9 +15,6 @@ import (
 	"simulacrum/internal/app/sqlscan"
 )
 
-// Check is the name of the verdict on invariants.
-const Check = "always"
-
 // Result is the value of an invariant at one moment.
 type Result struct {
 	// Tested is set unless the query computes a condition for each row, and had no rows.

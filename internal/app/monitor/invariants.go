@@ -14,6 +14,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/app/alwaysjudge"
 	"simulacrum/internal/app/invariant"
 	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/app/sqlscan"
@@ -91,13 +92,12 @@ func (c *commit) wrote(oid, name string) bool {
 
 // judgeInvariants adds the verdict, and an obligation for each invariant.
 func (s *Session) judgeInvariants(r *Result) {
-	verdict := checker.Verdict{Check: invariant.Check, Valid: checker.OK, Summary: checker.Plural(len(s.invariants), "invariant") + " held after each commit"}
+	verdict := checker.Verdict{Check: alwaysjudge.Check, Valid: checker.OK, Summary: checker.Plural(len(s.invariants), "invariant") + " held after each commit"}
 	for _, state := range s.invariants {
 		e := state.evidence(len(r.Injections) > 0)
-		e.Check = invariant.Check
 		obligation := run.Obligation{Kind: "invariant", Name: state.query, Evidence: e}
 		r.Obligations = append(r.Obligations, obligation)
-		v := checker.Verdict{Check: invariant.Check, Valid: checker.OK, Summary: obligation.String()}
+		v := checker.Verdict{Check: alwaysjudge.Check, Valid: checker.OK, Summary: obligation.String()}
 		switch c := state.brokenBy; {
 		case c != nil:
 			v.Valid, v.Summary = checker.Violation, fmt.Sprintf("broken at %s by %s: %s", state.brokenAt, c.client, state.query)
@@ -122,24 +122,15 @@ func (s *Session) judgeInvariants(r *Result) {
 
 // evidence returns whether the run could have broken the invariant.
 func (state *invariantState) evidence(faulted bool) run.Evidence {
-	const unchanged, addWrites = "no commit changed the tables that it reads", "add statements that write to them, or remove it"
-	switch {
-	case state.brokenBy != nil:
-		return run.Met(fmt.Sprintf("broken at %s", state.brokenAt))
-	case state.err != nil:
-		return run.Evidence{Status: run.StatusUnknown, Text: state.err.Error(), Remedy: "correct the query"}
-	case state.changed == 0 && faulted: // a fault may have stopped the writers
-		return run.NotThisRun(unchanged, addWrites)
-	case state.evaluated == 0:
-		return run.Evidence{Status: run.StatusUnknown, Text: fmt.Sprint("it was never evaluated: ", state.missing), Remedy: "correct the query"}
-	case !state.readsData:
-		return run.Unmet("its result depends on no table", "query the tables that the clients write")
-	case state.changed == 0:
-		return run.Unmet(unchanged, addWrites)
-	case !state.tested:
-		return run.NotThisRun("it never returned a row, so its condition was never computed", "correct its WHERE clause, or write SELECT false if any row is a violation")
-	case state.skipped > 0:
-		return run.Evidence{Status: run.StatusPartlyMet, Text: "it was not evaluated after some commits, because its tables were locked"}
+	e := alwaysjudge.Evaluations{Err: state.err, Constant: state.evaluated > 0 && !state.readsData, NoRows: !state.tested, Changed: state.changed, Faulted: faulted}
+	if state.brokenBy != nil {
+		e.BrokenAt = &state.brokenAt
 	}
-	return run.Met(fmt.Sprintf("held after %s that changed its tables", checker.Plural(state.changed, "commit")))
+	if state.evaluated == 0 && !faulted { // a fault may have stopped the migration that creates its tables
+		e.Err = cmp.Or(e.Err, fmt.Errorf("it was never evaluated: %v", state.missing))
+	}
+	if state.skipped > 0 {
+		e.Gap = "it was not evaluated after some commits, because its tables were locked"
+	}
+	return e.Evidence()
 }

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/internal/app/alwaysjudge"
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/interleave"
-	"simulacrum/internal/app/invariant"
 	"simulacrum/internal/app/upstream"
 	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/cli/output"
@@ -27,7 +27,7 @@ import (
 const outputFile, checkFile = "output.txt", "check.txt"
 
 // checkAlways is the session's check of the invariants.
-const checkAlways = invariant.Check
+const checkAlways = alwaysjudge.Check
 
 // The checks that exec adds to those of a live session.
 const (

@@ -10,6 +10,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/cluster/always"
 	"simulacrum/db/hlc"
+	"simulacrum/internal/app/alwaysjudge"
 	"simulacrum/internal/app/racesearch"
 	"simulacrum/scenarios/internal/txnwatch"
 	"simulacrum/sim"
@@ -38,7 +39,7 @@ type speaker interface {
 // Verdict checks the invariants at every commit, and reports the first one that was broken. It also
 // returns the evidence for each query.
 func (x Check) Verdict() (v checker.Verdict, evidence []runs.Evidence) {
-	v = checker.Verdict{Check: "always", Valid: checker.OK}
+	v = checker.Verdict{Check: alwaysjudge.Check, Valid: checker.OK}
 	var since hlc.Timestamp
 	if w, ok := x.Workload.(*pgbench.Workload); ok { // invariants need not hold while the schema is loaded
 		loaded, ok := w.Loaded()
@@ -93,29 +94,15 @@ func (x Check) Verdict() (v checker.Verdict, evidence []runs.Evidence) {
 
 // evidence returns whether the run could have broken an invariant, and whether it was evaluated throughout.
 func (x Check) evidence(r *always.Result) runs.Evidence {
-	const unchanged, addWrites = "no commit changed the tables that it reads", "add statements that write to them, or remove it"
-	var e runs.Evidence
-	switch {
-	case r.Broken != nil:
-		e = runs.Met(fmt.Sprintf("broken at %s", r.Broken.At))
-	case r.Err != nil:
-		e = runs.Evidence{Status: runs.StatusUnknown, Text: r.Err.Error(), Remedy: "correct the query"}
-	case !r.ReadsData:
-		e = runs.Unmet("its result depends on no table", "query the tables that the clients write")
-	case r.Changed == 0 && x.Faulted: // a fault may have stopped the writers
-		e = runs.NotThisRun(unchanged, addWrites)
-	case r.Changed == 0:
-		e = runs.Unmet(unchanged, addWrites)
-	case r.NoRows: // whether a row qualifies may depend on the seed
-		e = runs.NotThisRun("it never returned a row, so its condition was never computed", "correct its WHERE clause, or write SELECT false if any row is a violation")
-	case r.Skipped > 0: // a migration may do this on purpose
-		e = runs.Evidence{Status: runs.StatusPartlyMet, Remedy: "query a view that the schema change keeps",
-			Text: fmt.Sprintf("it could not be evaluated after %s that changed its tables: %v", checker.Plural(r.Skipped, "commit"), r.WhySkipped)}
-	default:
-		e = runs.Met(fmt.Sprintf("held after %s that changed its tables", checker.Plural(r.Changed, "commit")))
+	e := alwaysjudge.Evaluations{Err: r.Err, Constant: !r.ReadsData, NoRows: r.NoRows, Changed: r.Changed, Faulted: x.Faulted}
+	if r.Broken != nil {
+		e.BrokenAt = &r.Broken.At
 	}
-	e.Check = "always"
-	return e
+	if r.Skipped > 0 {
+		e.Gap = fmt.Sprintf("it could not be evaluated after %s that changed its tables: %v", checker.Plural(r.Skipped, "commit"), r.WhySkipped)
+		e.GapRemedy = "query a view that the schema change keeps"
+	}
+	return e.Evidence()
 }
 
 // describeWriter returns the operation that made a commit, and its statements.

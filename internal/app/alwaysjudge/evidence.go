@@ -1,0 +1,49 @@
+package alwaysjudge
+
+import (
+	"simulacrum/checker"
+	"simulacrum/sim"
+	"simulacrum/simtest/run"
+)
+
+// Check is the name of the verdict on invariants.
+const Check = "always"
+
+// Evaluations sums up the evaluations of one invariant in a run.
+type Evaluations struct {
+	BrokenAt *sim.Time // nil if it has always held
+	Err      error     // why it could not be evaluated, or nil
+	Constant bool      // its result depends on no table
+	NoRows   bool      // it computes a condition for each row, and has never returned one
+	Changed  int       // the commits that changed its tables
+	Faulted  bool      // the run had a fault
+	// Gap describes the commits after which it was not evaluated, or is "". GapRemedy is optional.
+	Gap, GapRemedy string
+}
+
+// Evidence returns whether the run could have broken the invariant, and whether that was evaluated
+// throughout.
+func (e Evaluations) Evidence() run.Evidence {
+	const unchanged, addWrites = "no commit changed the tables that it reads", "add statements that write to them, or remove it"
+	var out run.Evidence
+	switch {
+	case e.BrokenAt != nil:
+		out = run.Met("broken at " + e.BrokenAt.String())
+	case e.Err != nil:
+		out = run.Evidence{Status: run.StatusUnknown, Text: e.Err.Error(), Remedy: "correct the query"}
+	case e.Constant:
+		out = run.Unmet("its result depends on no table", "query the tables that the clients write")
+	case e.Changed == 0 && e.Faulted: // a fault may have stopped the writers
+		out = run.NotThisRun(unchanged, addWrites)
+	case e.Changed == 0:
+		out = run.Unmet(unchanged, addWrites)
+	case e.NoRows: // whether a row qualifies may depend on the seed
+		out = run.NotThisRun("it never returned a row, so its condition was never computed", "correct its WHERE clause, or write SELECT false if any row is a violation")
+	case e.Gap != "": // a migration may cause this on purpose
+		out = run.Evidence{Status: run.StatusPartlyMet, Text: e.Gap, Remedy: e.GapRemedy}
+	default:
+		out = run.Met("held after " + checker.Plural(e.Changed, "commit") + " that changed its tables")
+	}
+	out.Check = Check
+	return out
+}
