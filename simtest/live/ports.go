@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -126,7 +127,8 @@ func (s *Session) url(region, node string) string {
 			if password := s.resolved.Scenario.Workload.RootPassword; password != "" {
 				user = url.UserPassword("root", password)
 			}
-			return fmt.Sprintf("postgres://%s@127.0.0.1:%d/defaultdb?sslmode=disable", user, d.port)
+			direct := fmt.Sprintf("postgres://%s@127.0.0.1:%d/defaultdb?sslmode=disable", user, d.port)
+			return cmp.Or(s.proxies[direct], direct)
 		}
 	}
 	return ""

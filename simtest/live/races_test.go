@@ -14,7 +14,8 @@ import (
 	"simulacrum/internal/soak"
 )
 
-// TestEachRace runs itself in a child process, where the search must fail the test.
+// TestEachRace runs itself in a child process, where the search must fail the test. Its -run excludes
+// the subtest without holds, which the search needs nevertheless.
 func TestEachRace(t *testing.T) {
 	soak.Slow(t)
 	if dir := os.Getenv("LIVE_RACE_DIR"); dir != "" {
@@ -22,7 +23,7 @@ func TestEachRace(t *testing.T) {
 		return
 	}
 	t.Parallel()
-	cmd := exec.Command(os.Args[0], "-test.run=^TestEachRace$")
+	cmd := exec.Command(os.Args[0], "-test.run=^TestEachRace$/^hold_1(_serializable)?$")
 	cmd.Env = append(os.Environ(), "LIVE_RACE_DIR="+t.TempDir())
 	out, _ := cmd.CombinedOutput()
 	for _, want := range []string{"FAIL: TestEachRace/hold_1 ", "write skew", "INSERT INTO users SELECT 'ann'", "Under SERIALIZABLE the failure disappears"} {

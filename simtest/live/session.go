@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -55,12 +53,6 @@ type Config struct {
 	upgraded bool // see Upgraded
 }
 
-// Names of the files in Config.Dir.
-const (
-	ScenarioFile = "scenario.toml"
-	LogFile      = "outside.log"
-)
-
 // Session is a simulated cluster that programs can connect to.
 type Session struct {
 	cfg      Config
@@ -76,6 +68,8 @@ type Session struct {
 	ending  bool
 	wake    chan struct{}
 	doors   []*door
+	// proxies maps a URL to that of a proxy which records the requests for EachRace.
+	proxies map[string]string
 
 	// Of the simulation's goroutine alone:
 	v       *scenarios.Visitors
@@ -185,33 +179,6 @@ func (s *Session) preparePast() {
 			s.pending = append(s.pending, outside.Input{Conn: id, Kind: outside.Close})
 		}
 	}
-}
-
-// keep writes the scenario and begins the record, so that even a crash of the simulator can be replayed.
-func (s *Session) keep() error {
-	if s.cfg.Dir == "" {
-		return nil
-	}
-	if err := os.MkdirAll(s.cfg.Dir, 0o755); err != nil {
-		return err
-	}
-	pinned := s.resolved.Pin()
-	pinned.Outside = LogFile
-	if pinned.Snapshot != "" { // it stays in the folder of the earlier session
-		path, err := filepath.Abs(pinned.Snapshot)
-		if err != nil {
-			return err
-		}
-		pinned.Snapshot = path
-	}
-	if err := os.WriteFile(filepath.Join(s.cfg.Dir, ScenarioFile), []byte(pinned.String()), 0o644); err != nil {
-		return err
-	}
-	log := filepath.Join(s.cfg.Dir, LogFile)
-	s.resolved.Scenario.Outside = log
-	var err error
-	s.log, err = outside.Create(log)
-	return err
 }
 
 // Join implements scenarios.Outside.
@@ -326,16 +293,6 @@ func (s *Session) take(now sim.Time) []outside.Input {
 	}
 	s.record(inputs)
 	return inputs
-}
-
-func (s *Session) record(inputs []outside.Input) {
-	if s.log == nil || len(inputs) == 0 {
-		return
-	}
-	if err := s.log.Add(inputs); err != nil {
-		fmt.Fprintln(os.Stderr, "simulate: the session can no longer be recorded:", err)
-		s.log = nil
-	}
 }
 
 // awaits notes whether a program waits for an answer.

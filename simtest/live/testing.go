@@ -1,7 +1,6 @@
 package live
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -93,54 +92,4 @@ func (s *Session) Cut() (c *scenarios.Commit) {
 		c = s.v.Cut() // the simulation is over, and nothing changes any more
 	}
 	return c
-}
-
-// mostCommits bounds the runs of EachCommit, two for each commit.
-const mostCommits = 10_000
-
-// EachCommit runs a test once as it is. Then it runs it again for each commit that writes, explicit or of a single statement: commit i
-// takes effect, and its connection is cut before the answer; and once more, cut before the commit, which has no effect. A program cannot
-// tell these two apart, and must come to the right result in both. It ends when a test makes fewer than i commits. Each run has a new cluster.
-//
-// A run that fails names the statements of its commit, and prints the line that replays it. Commits of Config.Setup are not counted.
-// A test without any such commit fails as vacuous.
-func EachCommit(t *testing.T, cfg Config, test func(t *testing.T, s *Session)) {
-	t.Helper()
-	dir, skipped := cfg.Dir, false
-	run := func(name, fault string) (ok, reached bool) {
-		reached = true // what -run leaves out says nothing about the number of commits
-		ok = t.Run(name, func(t *testing.T) {
-			if dir != "" {
-				cfg.Dir = filepath.Join(dir, strings.ReplaceAll(name, " ", "-"))
-			}
-			s := ForTest(t, cfg)
-			if fault != "" {
-				if err := s.Fault(fault); err != nil {
-					t.Fatal(err)
-				}
-			}
-			defer func() { reached = fault == "" || s.Cut() != nil }() // t.Fatal leaves from the middle of the test
-			defer func() { skipped = t.Skipped() }()
-			test(t, s)
-			if fault != "" && s.Cut() == nil && !t.Failed() {
-				t.Log("nothing was cut: the test makes fewer commits")
-			}
-		})
-		return ok, reached
-	}
-	if ok, _ := run("nothing lost", ""); !ok {
-		return
-	}
-	more := map[string]bool{"after": true, "before": true}
-	for n := 1; n <= mostCommits && (more["after"] || more["before"]); n++ {
-		for _, when := range []string{"after", "before"} {
-			if more[when] {
-				cut := fmt.Sprintf("cut %s commit %d", when, n)
-				_, more[when] = run(cut, cut)
-			}
-		}
-		if n == 1 && !more["after"] && !more["before"] && !skipped {
-			t.Error("vacuous: the test commits no write, so no connection was cut; it must connect to the session's URL")
-		}
-	}
 }

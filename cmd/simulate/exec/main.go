@@ -30,6 +30,6 @@ func Main(c *output.Console, args []string) int {
 	// The commands have their own process groups, so a terminal's signals do not reach them.
 	signaled, restore := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer restore()
-	o.Simulator = simulator(o.cluster)
+	o.Simulator = o.cluster.Simulator()
 	return suite.Run(signaled, c, o.Config, args)
 }

@@ -151,7 +151,7 @@ func (o *options) parseKinds(s string) error {
 // parseOptions returns flag.ErrHelp if help was requested, and otherwise only usage errors.
 func parseOptions(args []string) (*options, error) {
 	o := &options{cluster: live.Config{Pace: live.Fast, Epoch: time.Now(), HostClock: true}}
-	o.Timeout = 10 * time.Minute
+	o.Timeout = suite.DefaultTimeout
 	f := o.flagSet()
 	if err := f.Parse(args); errors.Is(err, flag.ErrHelp) {
 		return nil, err

@@ -13,6 +13,9 @@ import (
 // maxRandomFaults in each, they draw every kind several times.
 const DefaultSeeds = 20
 
+// DefaultTimeout is the default of Config.Timeout. It is that of go test.
+const DefaultTimeout = 10 * time.Minute
+
 // Config describes a suite, its database, and the faults under which it runs. The caller validates it.
 // The comments name the flags of simulate exec, as do the messages of this package.
 type Config struct {

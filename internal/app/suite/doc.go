@@ -1,6 +1,7 @@
 // Package suite runs the test suite of an application many times under faults, and classifies its
-// failures. It is the search of simulate exec. The database is a simulated cluster, which the caller
-// starts through a Simulator, or a copy on a real PostgreSQL.
+// failures. The suite is a command for Run, which is the search of simulate exec, and a Go function for
+// SearchTest, which is that of live.EachCommit and live.EachRace. The database is a simulated cluster,
+// which the caller starts through a Simulator, or a copy on a real PostgreSQL.
 //
 //	-setup, once --> recording --replayed into each new cluster--.
 //	                                                             v

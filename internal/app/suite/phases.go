@@ -127,12 +127,19 @@ func (r *suiteRunner) runWithoutFaults() error {
 	} else {
 		fmt.Fprintf(r.console.Err, "the suite passes without faults; %s\n", found)
 	}
-	if r.phase = phaseFaults; r.EachCommit {
-		r.phase = phaseEachCommit
-	} else if r.EachRace {
-		r.phase = phaseEachRace
-	}
+	r.phase = r.faultPhase()
 	return nil
+}
+
+// faultPhase returns the phase that follows the run without faults.
+func (c *Config) faultPhase() string {
+	switch {
+	case c.EachCommit:
+		return phaseEachCommit
+	case c.EachRace:
+		return phaseEachRace
+	}
+	return phaseFaults
 }
 
 // makeVacuous adds a verdict that the session tested nothing, unless its command has failed.

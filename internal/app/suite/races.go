@@ -9,6 +9,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/scenarios/outside"
+	"simulacrum/simtest/run"
 )
 
 func isHold(f outside.FaultSpec) bool { return f.Action == outside.Hold }
@@ -16,6 +17,14 @@ func isHold(f outside.FaultSpec) bool { return f.Action == outside.Hold }
 // accepts reports whether Config.Accept matches the name of a race or of a duplicate commit.
 func (c *Config) accepts(name string) bool {
 	return slices.ContainsFunc(c.Accept, func(re string) bool { return regexp.MustCompile(re).MatchString(name) })
+}
+
+// acceptHint tells the user how to accept a race or a duplicate commit.
+func (r *suiteRunner) acceptHint(name string) string {
+	if r.test != nil {
+		return fmt.Sprintf("add %#q to Config.Races.Accept", regexp.QuoteMeta(name))
+	}
+	return "use -accept " + run.Quote(regexp.QuoteMeta(name))
 }
 
 func (r *suiteRunner) runSuite(seed uint64, faults []outside.FaultSpec) (*session, error) {
@@ -38,6 +47,7 @@ func (r *suiteRunner) rerunSerializable(s *session) (err error) {
 	if err == nil {
 		sentence = again.Races.DescribeSerializableRerun(again.Verdicts)
 	}
+	s.underSerializable = sentence
 	for _, v := range slices.Backward(s.Verdicts) {
 		if v.Valid == checker.Violation && len(v.Details) > 0 {
 			v.Details[0] = strings.TrimRight(v.Details[0], "\n") + "\n" + sentence + "\n"

@@ -37,6 +37,7 @@ type suiteRunner struct {
 	args    []string        // of simulate exec
 	dir     string          // has the folders of the runs
 	past    []outside.Input // the recording of -setup
+	test    TestFunc        // of SearchTest, or nil
 	// upgradedPast calls recordUpgradedSetup once.
 	upgradedPast func() ([]outside.Input, error)
 
@@ -82,7 +83,10 @@ func (r *suiteRunner) newTrial(seed uint64, faults []outside.FaultSpec) *trial {
 		check: r.CheckCommand, failedTest: r.FailedTest, known: r.known, server: r.server, template: r.template, gate: &r.gate,
 	}
 	t.cluster.Dir, t.cluster.Past = r.folder(seed), r.past
-	if r.SetupCommand == "" { // the recording of -setup replays exactly only with its own seed and epoch
+	switch {
+	case r.test != nil: // a Go test chooses its own seed and epoch
+		t.test, t.name = r.test, r.subtestName(seed)
+	case r.SetupCommand == "": // the recording of -setup replays exactly only with its own
 		t.cluster.Seed, t.cluster.Epoch = seed, time.Now()
 	}
 	return &t

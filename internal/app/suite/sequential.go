@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -22,25 +21,30 @@ import (
 	"simulacrum/simtest/run"
 )
 
-// record starts a proxy that records the suite's requests on their way to a database, and returns
-// the URL for the suite.
-func record(recorder *interleave.Recorder, address string) (*pgproxy.Proxy, string, error) {
+// startRecording returns the URL by which the suite reaches the database at address. If the trial
+// records requests, that is the URL of a proxy, which runs until stop is called. stop is never nil.
+func (s *session) startRecording(address string) (_ string, stop func(), err error) {
+	stop = func() {}
+	if !s.trial.records {
+		return address, stop, nil
+	}
 	u, err := url.Parse(address)
 	if err != nil {
-		return nil, "", err
+		return "", stop, err
 	}
+	s.recorder = new(interleave.Recorder)
 	_, hasPassword := u.User.Password()
 	proxy, err := pgproxy.Listen(pgproxy.Config{
-		AskPassword: hasPassword, KeepData: true, Observe: recorder.Observe,
+		AskPassword: hasPassword, KeepData: true, Observe: s.recorder.Observe,
 		Connect: func(ctx context.Context, login pgproxy.Login) (*pgconn.PgConn, error) {
 			return connectAs(ctx, address, login)
 		},
 	})
 	if err != nil {
-		return nil, "", err
+		return "", stop, err
 	}
 	u.Host = proxy.Addr()
-	return proxy, u.String(), nil
+	return u.String(), func() { proxy.Close() }, nil
 }
 
 // replayRequests runs the suite without faults, and then replays its requests against each other.
@@ -123,7 +127,7 @@ func (r *suiteRunner) judgeInterleavings(s *session, v checker.Verdict, races []
 			class, valid := run.ClassFinding, checker.Violation
 			if !proven {
 				class, valid = run.ClassPossible, checker.Unknown
-				text += "If this is harmless, use -accept " + run.Quote(regexp.QuoteMeta(found.Name)) + "\n"
+				text += "If this is harmless, " + r.acceptHint(found.Name) + "\n"
 			}
 			if v.Details == nil {
 				v.Valid, v.Summary = valid, found.Name

@@ -50,6 +50,8 @@ type trial struct {
 	gate     *runGate
 	alone    bool // no other run may execute meanwhile
 
+	test    TestFunc // runs in place of the command, unless it is nil
+	name    string   // of its subtest
 	command []string
 	seed    uint64 // for SIMULATE_SEED
 	faults  []outside.FaultSpec
@@ -73,17 +75,21 @@ type session struct {
 	recorder   *interleave.Recorder // of the command's requests, or nil
 	overlapped bool                 // another run has executed at the same time
 
-	exit, checkExit error // why the command and -check failed, or nil
-	checked         bool  // -check was run
-	failures        failures
-	disrupted       bool // see evidence
-	triage          *run.Triage
-	onlyDelayed     bool // the length of each hold has failed the command
-	untested        bool // neither the suite nor a flag has checked the data
+	exit, checkExit   error // why the command and -check failed, or nil
+	checked           bool  // -check was run
+	failures          failures
+	disrupted         bool // see evidence
+	triage            *run.Triage
+	onlyDelayed       bool   // the length of each hold has failed the command
+	underSerializable string // the result of rerunSerializable, as a sentence
+	untested          bool   // neither the suite nor a flag has checked the data
 }
 
 // run waits for the gate, runs the trial, and adds the verdicts on its commands to those of the session.
 func (t *trial) run(ctx context.Context) (*session, error) {
+	if t.test != nil {
+		return t.runTest()
+	}
 	s := &session{trial: t, dir: t.cluster.Dir}
 	leave := t.gate.enter(t.alone)
 	defer func() { s.overlapped = leave() }()
@@ -111,28 +117,46 @@ func (t *trial) run(ctx context.Context) (*session, error) {
 	if s.checked {
 		own = append(own, s.judgeCheck())
 	}
-	if s.Verdicts = append(own, s.Verdicts...); own[0].Valid == checker.OK && len(t.faults) > 0 {
-		s.Verdicts = append(s.Verdicts, s.judgeFaults())
-	}
+	s.addVerdicts(own...)
 	s.wall = time.Since(began)
 	return s, nil
+}
+
+// addVerdicts puts the verdicts on the suite before those of the database. If the suite has passed, it
+// also adds the verdict on whether a fault was injected.
+func (s *session) addVerdicts(own ...checker.Verdict) {
+	s.Verdicts = append(own, s.Verdicts...)
+	if own[0].Valid == checker.OK && len(s.trial.faults) > 0 {
+		s.Verdicts = append(s.Verdicts, s.judgeFaults())
+	}
+}
+
+// arm starts counting, and arms the trial's faults.
+func (t *trial) arm(db Target) (*inject.Counts, error) {
+	counts, err := db.Count(t.filter)
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range t.faults {
+		// A plain cut would replace the previous one. A filter that matches everything prevents that.
+		isPlainCut := f.Action == outside.Cut && f.Of == "" && f.Filter == (outside.Filter{})
+		if isPlainCut && len(t.faults) > 1 {
+			f.Filter.Match = regexp.MustCompile("")
+		}
+		if err := db.Fault(f.String()); err != nil {
+			return nil, &run.UsageError{What: err.Error()}
+		}
+	}
+	return counts, nil
 }
 
 // execute arms the faults, and runs the command and then -check. It returns when a client of the
 // command was last disrupted.
 func (s *session) execute(ctx context.Context, db database) (lastDisruption time.Duration, err error) {
 	t := s.trial
-	counts, err := db.Count(t.filter)
+	counts, err := t.arm(db)
 	if err != nil {
 		return 0, err
-	}
-	for _, f := range t.faults {
-		if f.Action == outside.Cut && f.Of == "" && f.Filter == (outside.Filter{}) && len(t.faults) > 1 {
-			f.Filter.Match = regexp.MustCompile("") // a plain cut would replace the previous one
-		}
-		if err := db.Fault(f.String()); err != nil {
-			return 0, &run.UsageError{What: err.Error()}
-		}
 	}
 	if s.exit, err = s.runSuiteOn(ctx, db.URL()); err != nil {
 		return 0, err
@@ -156,17 +180,12 @@ var errNotRecovered = errors.New("-check was not run, because the cluster did no
 
 // runSuiteOn runs the trial's command, and records its requests if the trial asks for that.
 func (s *session) runSuiteOn(ctx context.Context, address string) (exit, err error) {
-	t := s.trial
-	if t.records {
-		s.recorder = new(interleave.Recorder)
-		proxy, recorded, err := record(s.recorder, address)
-		if err != nil {
-			return nil, err
-		}
-		defer proxy.Close()
-		address = recorded
+	address, stop, err := s.startRecording(address)
+	if err != nil {
+		return nil, err
 	}
-	return t.runOn(ctx, address, t.command, outputFile)
+	defer stop()
+	return s.trial.runOn(ctx, address, s.trial.command, outputFile)
 }
 
 // runOn runs a command against the database at a URL. exit is why the command failed, or nil.

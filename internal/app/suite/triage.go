@@ -253,12 +253,15 @@ func (r *suiteRunner) judgeDuplicates(s *session) {
 		case !d.Harmful:
 			s.Caveats = append(s.Caveats, "possibly "+text)
 		case !r.Findings && checker.Worst(s.Verdicts...) != checker.Violation:
-			s.Caveats = append(s.Caveats, text+"; -findings fails on this")
+			if r.test == nil {
+				text += "; -findings fails on this"
+			}
+			s.Caveats = append(s.Caveats, text)
 		default:
 			if v.Summary == "" {
 				v.Summary = name
 			}
-			v.Details = append(v.Details, fmt.Sprintf("%s\n%s\nif this is harmless, use -accept %s\n", text, output.Indent(d.Timeline), run.Quote(regexp.QuoteMeta(name))))
+			v.Details = append(v.Details, fmt.Sprintf("%s\n%s\nif this is harmless, %s\n", text, output.Indent(d.Timeline), r.acceptHint(name)))
 		}
 	}
 	if v.Details != nil {
@@ -273,6 +276,8 @@ func findingGroup(v *checker.Verdict, faults []outside.FaultSpec) string {
 		return v.Summary
 	case checkTimeout:
 		return "the program hangs" + lastPlace(faults)
+	case checkTest:
+		return "the test fails" + lastPlace(faults)
 	case checkData:
 		return "the command of -check fails" + lastPlace(faults)
 	case checkAlways:
