@@ -1,9 +1,9 @@
 package interleave
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"simulacrum/internal/app/sqlscan"
 )
@@ -143,12 +143,15 @@ func (s *step) mayDependOn(query *step, got result) bool {
 	return false
 }
 
+// keyName matches id, order_id, orderId and orderID, but no word that only ends in "id", such as paid.
+var keyName = regexp.MustCompile(`(?i:(^|_)id)$|[a-z]I[dD]$`)
+
 // precedes reports whether a row has the number before value in a column, as with positions in a list.
 // Fixtures number their keys too, so those do not count.
 func (r result) precedes(column, value string) bool {
 	n, err := strconv.Atoi(value)
 	i := r.column(column)
-	if err != nil || i < 0 || strings.HasSuffix(strings.ToLower(column), "id") {
+	if err != nil || i < 0 || keyName.MatchString(column) {
 		return false
 	}
 	return slices.ContainsFunc(r.rows, func(row [][]byte) bool { return r.text(row, i) == strconv.Itoa(n-1) })

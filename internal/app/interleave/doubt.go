@@ -1,13 +1,11 @@
 package interleave
 
 import (
+	"bytes"
 	"context"
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/pgtype"
 
 	"simulacrum/db/sql/sqlstate"
 )
@@ -52,10 +50,8 @@ func (s suspect) doubt(ctx context.Context) (string, error) {
 		return "the suite inserts the same values whether or not the query finds rows", nil
 	case s.upsertsOnce():
 		return "ON CONFLICT expects the row that the query has missed", nil
-	case s.onlyTextIsStale():
-		return "the other request only replaces a text, and the last write wins in a serial order too", nil
-	case s.editsOtherColumns():
-		return "the requests update different columns of a row that they load as a whole", nil
+	case s.writesRegardless():
+		return "the suite sends the same writes when the query returns what the other request has written", nil
 	}
 	return s.doubtSerialOrders(ctx)
 }
@@ -125,10 +121,52 @@ func (s suspect) insertsRegardless() bool {
 	hasOppositeResult := func(other *step) bool {
 		return (len(other.Rows) == 0) != (len(query.Rows) == 0) && other.repeats(query)
 	}
-	return slices.ContainsFunc(s.a.timeline.requests, func(r *request) bool {
-		beforeWrites := r.steps[:slices.IndexFunc(r.steps, (*step).writesRows)]
-		return slices.ContainsFunc(beforeWrites, hasOppositeResult) && slices.EqualFunc(r.writes(), writes, (*step).repeats)
+	return s.a.recursAfter(hasOppositeResult)
+}
+
+// writesRegardless reports whether the recording shows what A does after B: the suite has received the
+// result that A's query would then have, and has sent the same writes. Neither the name nor the type
+// of a column can show that, since an application may decide on any of them.
+func (s suspect) writesRegardless() bool {
+	afterB := s.serial[0]
+	d := afterB.deviation
+	if d == nil || d.side != afterB.a || d.code != "" {
+		return false
+	}
+	// The trial has stopped at its first deviation, so a later query may be outdated too.
+	if slices.ContainsFunc(s.a.steps[d.index+1:], (*step).reads) {
+		return false
+	}
+	return s.a.recursAfter(func(other *step) bool {
+		return other.repeats(d.step()) && slices.EqualFunc(other.Rows, d.rows, d.equalRows)
 	})
+}
+
+// recursAfter reports whether a recorded request has a query for which matches returns true, and then
+// sends the same writes as r.
+func (r *request) recursAfter(matches func(*step) bool) bool {
+	writes := r.writes()
+	return slices.ContainsFunc(r.timeline.requests, func(other *request) bool {
+		beforeWrites := other.steps[:slices.IndexFunc(other.steps, (*step).writesRows)]
+		return slices.ContainsFunc(beforeWrites, matches) && slices.EqualFunc(other.writes(), writes, (*step).repeats)
+	})
+}
+
+// equalRows reports whether two rows with the result's columns are equal, apart from the values of
+// times, which no replay repeats. NULL differs from every value, since it often means "unclaimed".
+func (r result) equalRows(a, b [][]byte) bool {
+	if len(a) != len(b) {
+		return false
+	}
+	for i, f := range r.fields {
+		if (a[i] == nil) != (b[i] == nil) {
+			return false
+		}
+		if !isTime(f.DataTypeOID) && !bytes.Equal(a[i], b[i]) {
+			return false
+		}
+	}
+	return true
 }
 
 // timestamp matches a time in ISO format. Its groups have the digits that no rounding changes.
@@ -146,89 +184,6 @@ func (s suspect) upsertsOnce() bool {
 	isOther := func(w *step) bool { return !w.isUpsert() }
 	lacksValues := len(s.query().Rows) == 0 || s.query().Is(1, "count")
 	return s.a == s.b && lacksValues && !slices.ContainsFunc(s.a.writes(), isOther) && s.interleaved.sameRows(s.serial[0])
-}
-
-// change is a value that a query returns otherwise in a serial order.
-type change struct {
-	pgconn.FieldDescription
-	old, current string
-	wasSet       bool // the first value of a column often marks a claim
-}
-
-// changesIn returns the values by which a serial order has deviated from the interleaving, apart from
-// later times. It returns nil unless both results have one row.
-func (s suspect) changesIn(serial *trial) (all []change) {
-	d, results := serial.deviation, s.interleaved.b.results
-	if d != nil && d.side == serial.a {
-		results = s.interleaved.a.results
-	}
-	if d == nil || len(d.rows) != 1 || len(results[d.index].rows) != 1 {
-		return nil
-	}
-	stale := results[d.index].rows[0]
-	for i, f := range d.fields {
-		c := change{f, d.text(stale, i), d.text(d.rows[0], i), len(stale[i]) > 0}
-		if c.old != c.current && !(c.wasSet && isTime(f.DataTypeOID)) {
-			all = append(all, c)
-		}
-	}
-	return all
-}
-
-// sends reports whether a write of the request has a value.
-func (r *request) sends(value string) bool {
-	return slices.ContainsFunc(r.writes(), func(w *step) bool { return slices.Contains(w.inputs(), value) })
-}
-
-// onlyTextIsStale reports whether B has changed nothing but plain texts in the row of A's query, and A
-// does not write their old values anywhere. A transaction that writes the whole row back does not
-// qualify, since it would undo a change of any other column.
-func (s suspect) onlyTextIsStale() bool {
-	first := s.serial[0]
-	changes := s.changesIn(first)
-	if len(changes) == 0 || first.deviation.side != first.a || s.read >= s.a.separate && s.a.writesBack(s.query()) {
-		return false
-	}
-	return !slices.ContainsFunc(changes, func(c change) bool {
-		return !c.wasSet || !isPlainText(c.FieldDescription, c.current) || s.a.sends(c.old)
-	})
-}
-
-// editsOtherColumns reports whether two requests only update different columns, and one of them has read
-// those of the other only because it loads the whole row. It would have done the same after the other.
-func (s suspect) editsOtherColumns() bool {
-	isOther := func(w *step) bool { return !w.Is(0, "update") }
-	if slices.ContainsFunc(slices.Concat(s.a.writes(), s.b.writes()), isOther) || intersect(s.a.assigned(), s.b.assigned()) {
-		return false
-	}
-	return slices.ContainsFunc(s.serial, func(t *trial) bool {
-		changes := s.changesIn(t)
-		mayDecide := func(c change) bool {
-			return !c.wasSet || c.DataTypeOID == pgtype.BoolOID || stateColumn.MatchString(c.Name) || t.deviation.side.sends(c.old)
-		}
-		return len(changes) > 0 && t.deviation.step().loadsRow() && !slices.ContainsFunc(changes, mayDecide)
-	})
-}
-
-// assigned returns the columns that the request updates.
-func (r *request) assigned() (columns []string) {
-	for _, w := range r.writes() {
-		columns = append(columns, w.assigned()...)
-	}
-	return columns
-}
-
-var (
-	// stateColumn matches the columns on whose text an application usually decides.
-	stateColumn = regexp.MustCompile(`(?i)stat(e|us)|stage|step|phase|role|owner|lock|token|version|hash|tag|_by$|id$`)
-	// encodedText matches lists, documents, numbers and tokens, which may be computed from the old value.
-	encodedText = regexp.MustCompile(`[,;|{\[\n]|^[-+.\d]+$|[\w+/=-]{20}`)
-)
-
-// isPlainText reports whether a column has a value like a name or a title.
-func isPlainText(f pgconn.FieldDescription, value string) bool {
-	isText := f.DataTypeOID == pgtype.TextOID || f.DataTypeOID == pgtype.VarcharOID
-	return isText && !stateColumn.MatchString(f.Name) && !encodedText.MatchString(value)
 }
 
 // writesBack reports whether the request updates a row with a value that it seems to have from a query.

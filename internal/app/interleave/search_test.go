@@ -75,6 +75,7 @@ const (
 	// documents has a row that is older than its request.
 	documents = "CREATE TABLE d (id int, title text, status text, body text, created timestamp); INSERT INTO d VALUES (1, 'old', 'new', NULL, " + created + ");"
 	edit      = documents + "BEGIN; SELECT * FROM d WHERE id = 1; UPDATE d SET %s WHERE id = 1; COMMIT"
+	rename    = "BEGIN; SELECT * FROM d WHERE id = 1; UPDATE d SET title = '%s' WHERE id = 1; COMMIT;"
 	save      = "UPDATE d SET body = '[%d]', created = " + created + " WHERE id = 1;"
 
 	list = "CREATE TABLE l (owner int, place int); INSERT INTO l (place, owner) VALUES (1, 7);"
@@ -135,17 +136,22 @@ var searchCases = []struct {
 	{"insert that depends on the rows", "CREATE TABLE log (id int, n int);" + fmt.Sprintf(post+post, 5, 6) + "SELECT 1", "", "possible race"},
 	{"upsert", wallets + "SELECT n FROM w WHERE id = 3; INSERT INTO w VALUES (3, 0) ON CONFLICT (id) DO UPDATE SET n = 0", "", "ON CONFLICT expects"},
 	{"upsert that adds again", wallets + "SELECT id FROM w WHERE id = 3; INSERT INTO w VALUES (3, 1) ON CONFLICT (id) DO UPDATE SET n = w.n + 1", "", "possible race"},
-	{"new title", fmt.Sprintf(edit, "title = 'other'"), "", "only replaces a text"},
+	{"new title", fmt.Sprintf(edit, "title = 'other'"), "", "possible race"},
+	{"same title again", documents + fmt.Sprintf(rename+rename, "other", "other") + "SELECT 1", "", "sends the same writes"},
+	{"title that depends on the old one", documents + fmt.Sprintf(rename+rename, "second", "third") + "SELECT 1", "", "possible race"},
+	{"later query", documents + wallets + strings.Repeat(strings.Replace(fmt.Sprintf(rename, "other"), "UPDATE", read+"; UPDATE", 1), 2) + "SELECT 1", "", "possible race"},
+	{"state in a column of any name", "CREATE TABLE b (id int, payment text); INSERT INTO b VALUES (1, 'open'); CREATE TABLE charges (n int);" +
+		"BEGIN; SELECT payment FROM b WHERE id = 1; INSERT INTO charges VALUES (70); UPDATE b SET payment = 'done' WHERE id = 1; COMMIT", "", "+ charges (70)\n  + charges (70)"},
 	{"new status", fmt.Sprintf(edit, "status = 'paid'"), "", "possible race"},
-	{"first text", fmt.Sprintf(edit, "body = 'mine'"), "", "possible race"},
-	{"longer list", fmt.Sprintf(edit, "title = 'old,other'"), "", "possible race"},
-	{"old title is kept", fmt.Sprintf(edit, "title = 'other' WHERE id = 1; INSERT INTO d (title) VALUES ('old'); SELECT FROM d"), "", "possible race"},
-	{"whole row", fmt.Sprintf(edit, "title = 'other', created = "+created), "", "possible race"},
 	{"write that a fixture shares", documents + fmt.Sprintf(save+"SELECT * FROM d WHERE id = 1;"+save, 1, 2) + "SELECT 1", "", "possible race"},
 	{"count of a table", list + "SELECT count(*) FROM l;" + append7 + "SELECT 1", "", "may be an assertion"},
 	{"count of some rows", list + "SELECT count(*) FROM l WHERE owner > 0; INSERT INTO l VALUES (7, 1)", "", "possible race"},
 	{"list before an insert", list + "SELECT * FROM l WHERE owner = 7; INSERT INTO l (owner, place) VALUES (7, 9)", "", "may be an assertion"},
 	{"next place in a list", list + "SELECT * FROM l WHERE owner = 7; INSERT INTO l (owner, place) VALUES (7, 2)", "", "possible race"},
+	{"next number in a column that ends in id", "CREATE TABLE l (owner int, paid int); INSERT INTO l (paid, owner) VALUES (1, 7);" +
+		"SELECT * FROM l WHERE owner = 7; INSERT INTO l (owner, paid) VALUES (7, 2)", "", "possible race"},
+	{"next key", "CREATE TABLE l (owner int, line_id int); INSERT INTO l (line_id, owner) VALUES (1, 7);" +
+		"SELECT * FROM l WHERE owner = 7; INSERT INTO l (owner, line_id) VALUES (7, 2)", "", "may be an assertion"},
 	{"missing row of a list", list + "SELECT owner FROM l WHERE owner IN (7, 8); INSERT INTO l VALUES (8, 1)", "", "possible race"},
 	{"assigned column", wallets + read + withdraw, "", "possible race"},
 	{"returned key", wallets + list + "SELECT id FROM w WHERE id NOT IN (SELECT owner FROM l) ORDER BY id LIMIT 1; INSERT INTO l VALUES ($1, 5)", "", "possible race"},
@@ -155,8 +161,7 @@ var searchCases = []struct {
 	{"implicit transaction without the query", list + browse + "BEGIN; SELECT count(*) FROM l WHERE owner = 7;" + append7 + "COMMIT; INSERT INTO l VALUES (8, 1)", "", "may be an assertion"},
 	{"last place, and a fixture", list + lastOf7 + append7 + "INSERT INTO l VALUES (8, 1)", "", "possible race"},
 	{"count before an upsert", wallets + "BEGIN; SELECT count(*) FROM w; INSERT INTO w VALUES (3, 0) ON CONFLICT (id) DO UPDATE SET n = 0; COMMIT", "", "ON CONFLICT expects"},
-	{"other columns", product + fmt.Sprintf(editProduct, "id, a, b", "a") + fmt.Sprintf(editProduct, "id, a, b", "b") + "SELECT 1", "", "different columns"},
-	{"chosen columns", product + fmt.Sprintf(editProduct, "a, b", "a") + fmt.Sprintf(editProduct, "a, b", "b") + "SELECT 1", "", "possible race"},
+	{"other columns", product + fmt.Sprintf(editProduct, "id, a, b", "a") + fmt.Sprintf(editProduct, "id, a, b", "b") + "SELECT 1", "", "possible race"},
 	{"deadlock with a cleanup", orders + "BEGIN; UPDATE w SET n = 5 WHERE id = 1; UPDATE o SET s = 'a' WHERE id = 7; COMMIT; BEGIN; DELETE FROM o; DELETE FROM w; COMMIT", "", "empties a table"},
 	{"test without savepoints", list + "BEGIN;" + lastOf7 + append7 + rolledBack, "", "+ l (7, 2)\n  + l (7, 2)"},
 	{"lock earlier in such a test", list + "BEGIN; UPDATE l SET place = 1;" + lastOf7 + append7 + rolledBack, "", "may begin earlier"},

@@ -109,10 +109,6 @@ func (s *step) names(identifier string) bool {
 	return false
 }
 
-// loadsRow reports whether a query returns the key that it has asked for. An ORM does so when it loads
-// an object, and a query for particular columns does not.
-func (s *step) loadsRow() bool { return s.reads() && intersect(s.inputs(), s.outputs()) }
-
 // param returns the index of the parameter that token i refers to, or -1.
 func (s *step) param(i int) int {
 	if s.Tokens[i].Kind != parser.ParamToken {
