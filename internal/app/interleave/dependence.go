@@ -41,14 +41,20 @@ func (s *search) belongsTo(query *step, r *request) bool {
 	f := s.frequencyOf(query, r)
 	// Fixtures often share the INSERT of a request that first looks for the row, or for the last position.
 	prepares := len(query.Rows) == 0 || slices.Contains(query.Calls, "max")
-	if prepares && r.writeFrom(0).Is(0, "insert") && 2*f.together >= f.queries {
+	usuallyPrecedes := 2*f.together >= f.queries
+	if prepares && usuallyPrecedes && r.writeFrom(0).Is(0, "insert") {
 		return true
 	}
+	// Tests and other requests load a row with the same query, so a quarter of its uses is enough.
+	oftenPrecedes := 4*f.together >= f.queries
 	// Other code may share the write of a request that visibly uses the result.
-	if 4*f.together >= f.queries && r.writesBack(query) {
+	if oftenPrecedes && r.writesBack(query) {
 		return true
 	}
-	return f.together == f.writes && (f.together > 2 || 4*f.together >= f.queries) || f.together > 1 && f.together == f.queries
+	// Otherwise one of the two must never occur without the other, and more often than chance explains.
+	writeNeedsQuery := f.together == f.writes && (f.together > 2 || oftenPrecedes)
+	queryLeadsToWrite := f.together == f.queries && f.together > 1
+	return writeNeedsQuery || queryLeadsToWrite
 }
 
 // beginsImplicitly reports whether the suite's driver seems to put every statement into a transaction,
@@ -97,7 +103,8 @@ func (s suspect) mayUseResults() bool {
 	for i := s.read; i < s.pause && i < len(s.interleaved.a.results); i++ {
 		query, got := s.a.steps[i], s.interleaved.a.results[i]
 		uses := func(w *step) bool { return w.writesRows() && w.mayDependOn(query, got) }
-		if (query.reads() || i == s.read) && (query.isCheck() || slices.ContainsFunc(s.a.steps[i+1:], uses)) {
+		mayBeOutdated := query.reads() || i == s.read
+		if mayBeOutdated && (query.isCheck() || slices.ContainsFunc(s.a.steps[i+1:], uses)) {
 			return true
 		}
 	}
@@ -112,7 +119,9 @@ func (s *step) isCheck() bool {
 	if s.takesLocks() || calls("max", "min", "sum", "exists") {
 		return true
 	}
-	return selective && calls("count") || len(s.Rows) == 0 && (selective || s.Index("limit") >= 0)
+	countsSomeRows := selective && calls("count")
+	missesRow := len(s.Rows) == 0 && (selective || s.Index("limit") >= 0)
+	return countsSomeRows || missesRow
 }
 
 // mayDependOn reports whether a write has a column or a value that connects it with the result of a query.

@@ -73,7 +73,11 @@ func (s suspect) missesParent() bool {
 	failed := s.interleaved.deviation
 	return failed.code == string(sqlstate.ForeignKeyViolation) && slices.ContainsFunc(s.serial, func(t *trial) bool {
 		d := t.deviation
-		return d != nil && d.side.name == failed.side.name && d.code == "" && len(d.rows) == 0 && len(d.step().Rows) > 0
+		if d == nil || d.side.name != failed.side.name {
+			return false
+		}
+		findsNothing := d.code == "" && len(d.rows) == 0
+		return findsNothing && len(d.step().Rows) > 0
 	})
 }
 
@@ -183,7 +187,8 @@ func (s *step) repeats(other *step) bool {
 func (s suspect) upsertsOnce() bool {
 	isOther := func(w *step) bool { return !w.isUpsert() }
 	lacksValues := len(s.query().Rows) == 0 || s.query().Is(1, "count")
-	return s.a == s.b && lacksValues && !slices.ContainsFunc(s.a.writes(), isOther) && s.interleaved.sameRows(s.serial[0])
+	repeatsUpserts := s.a == s.b && !slices.ContainsFunc(s.a.writes(), isOther)
+	return repeatsUpserts && lacksValues && s.interleaved.sameRows(s.serial[0])
 }
 
 // writesBack reports whether the request updates a row with a value that it seems to have from a query.

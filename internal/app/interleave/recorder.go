@@ -44,8 +44,9 @@ type session struct {
 
 // with returns the state after a committed statement.
 func (s *session) with(st *step) *session {
-	lasts := st.Kind == sqlscan.Setting && !st.Is(1, "local", "transaction", "constraints") || slices.Contains(st.Calls, "set_config") && len(st.Tables) == 0
-	if !lasts {
+	setsForSession := st.Kind == sqlscan.Setting && !st.Is(1, "local", "transaction", "constraints")
+	callsSetConfig := slices.Contains(st.Calls, "set_config") && len(st.Tables) == 0
+	if !setsForSession && !callsSetConfig {
 		return s
 	}
 	settings := slices.DeleteFunc(slices.Clone(s.settings), func(old *step) bool { return old.Text == st.Text })
@@ -131,8 +132,13 @@ func (c *connRecorder) end(committed bool) {
 		}
 	}
 	x.after = c.session
-	// A statement that both reads and writes gets a block, so that another can run before its commit.
-	if first := x.steps[0]; first.Kind != sqlscan.Begin && (len(x.steps) > 1 || !committed || first.Writes && first.reads()) {
+	// The replay sends one statement at a time, so an implicit transaction with several needs a block, as
+	// does one that is rolled back. A statement that both reads and writes gets one, so that another can
+	// run before its commit.
+	first := x.steps[0]
+	readsAndWrites := first.Writes && first.reads()
+	needsBlock := len(x.steps) > 1 || !committed || readsAndWrites
+	if needsBlock && first.Kind != sqlscan.Begin {
 		x.steps = slices.Insert(x.steps, 0, controlStep("BEGIN"))
 	}
 	if !committed { // it may have advanced sequences

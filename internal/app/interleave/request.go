@@ -106,7 +106,8 @@ func (r *request) emptiedTables() []string {
 	}
 	deleted := r.tables((*step).writesRows)
 	scanned := r.tables(func(s *step) bool {
-		return s.reads() && len(s.Rows) > 0 && s.Index("where") < 0 && s.Index("limit") < 0
+		isRestricted := s.Index("where") >= 0 || s.Index("limit") >= 0
+		return s.reads() && len(s.Rows) > 0 && !isRestricted
 	})
 	return slices.DeleteFunc(scanned, func(table string) bool { return !slices.Contains(deleted, table) })
 }
@@ -125,11 +126,15 @@ func (r *request) linkReads(earlier []*txn) {
 	written := r.tables((*step).writesRows)
 	for _, x := range slices.Backward(earlier[max(0, len(earlier)-maxLinked):]) {
 		// In a test that is rolled back, a lock may have lasted until the write.
-		if x.has(func(s *step) bool { return s.Writes || x.inTest && s.Locks }) || x.has(r.includes) || r.txn.began.Sub(x.ended) > maxPause {
+		writesOrLocks := x.has(func(s *step) bool { return s.Writes || x.inTest && s.Locks })
+		isPreviousOccurrence := x.has(r.includes)
+		if writesOrLocks || isPreviousOccurrence || r.txn.began.Sub(x.ended) > maxPause {
 			return
 		}
 		related := func(s *step) bool {
-			return s.reads() && (r.sharesValue(s) || x.conn == r.txn.conn && len(s.inputs()) == 0 && intersect(s.Tables, written))
+			// A query without values cannot share one, so its connection and its table must link it.
+			scansWrittenTable := x.conn == r.txn.conn && len(s.inputs()) == 0 && intersect(s.Tables, written)
+			return s.reads() && (scansWrittenTable || r.sharesValue(s))
 		}
 		if x.before.key == r.txn.before.key && !x.ended.After(r.txn.began) && x.has(related) {
 			r.insert(0, x)
@@ -141,7 +146,13 @@ func (r *request) linkReads(earlier []*txn) {
 // linkWrites adds the autocommit writes that follow with the same values.
 func (r *request) linkWrites(later []*txn) {
 	for _, x := range later[:min(len(later), maxLinked)] {
-		if len(x.steps) > 1 || !x.isRequest() || x.conn != r.txn.conn || x.has(r.includes) || !x.has(r.sharesValue) || x.began.Sub(r.txn.ended) > maxPause {
+		isAutocommitWrite := len(x.steps) <= 1 && x.isRequest()
+		followsDirectly := x.conn == r.txn.conn && x.began.Sub(r.txn.ended) <= maxPause
+		if !isAutocommitWrite || !followsDirectly {
+			return
+		}
+		// A statement that the request has already sent begins its next occurrence.
+		if x.has(r.includes) || !x.has(r.sharesValue) {
 			return
 		}
 		r.insert(len(r.steps), x)
@@ -183,7 +194,9 @@ func (r *request) pauses(betweenLocks bool) (all []int) {
 	var read, locked, inBlock bool
 	for i, s := range r.steps {
 		commitsRead := s.Kind == sqlscan.Commit && i > 0 && r.steps[i-1].Writes
-		if read && (s.takesLocks() || commitsRead) || betweenLocks && locked && s.takesLocks() {
+		actsOnRead := read && (s.takesLocks() || commitsRead)
+		takesFurtherLock := locked && s.takesLocks()
+		if actsOnRead || betweenLocks && takesFurtherLock {
 			all = append(all, i)
 			read = false
 		}

@@ -13,7 +13,8 @@ import (
 	"simulacrum/internal/app/race"
 )
 
-// Limits for one kind of request.
+// Limits for one kind of request. Each interleaving needs its own copy of the database, so their
+// product bounds the time of a search. Report.Gaps counts what maxPartners and maxPauses leave out.
 const (
 	maxPartners = 4 // other kinds of requests
 	maxPauses   = 4 // with each
@@ -129,7 +130,9 @@ func (s *search) run(ctx context.Context) (err error) {
 // visit tests the requests whose kinds have not been tested enough, and notes those that it cannot test.
 func (s *search) visit(ctx context.Context, requests []*request) error {
 	for _, r := range requests {
-		if len(r.pauses(true)) == 0 || s.attempts[r.shape] == maxOccurrences || s.tested[r.shape] && len(s.Always) == 0 {
+		// An invariant may break only in some states, so then one occurrence is not enough.
+		testedEnough := s.attempts[r.shape] == maxOccurrences || s.tested[r.shape] && len(s.Always) == 0
+		if testedEnough || len(r.pauses(true)) == 0 {
 			continue
 		}
 		if r.partial { // it takes no attempt, since another test may begin with the same request
@@ -248,9 +251,13 @@ func (s *search) partners(a *request, parents map[string][]string) (all []*reque
 			sameRows := slices.ContainsFunc(b.steps, a.sharesValue) || readsAll && len(b.values) > 0
 			// The plain INSERTs before the request have created its rows, and would only collide with them.
 			isFixture := j < i && !b.txn.has(func(s *step) bool {
-				return s.IsData() && (!s.Is(0, "insert") || len(s.Tables) != 1 || len(parents[s.Tables[0]]) > 0)
+				isPlainInsert := s.Is(0, "insert") && len(s.Tables) == 1 && len(parents[s.Tables[0]]) == 0
+				return s.IsData() && !isPlainInsert
 			})
-			if !conflicts || !sameRows || isFixture || b.partial || len(b.steps) > maxSteps || b.txn.before.login.Database != a.txn.before.login.Database {
+			sameDatabase := b.txn.before.login.Database == a.txn.before.login.Database
+			mayRace := sameDatabase && conflicts && sameRows
+			replayable := !b.partial && len(b.steps) <= maxSteps
+			if !mayRace || !replayable || isFixture {
 				continue
 			}
 			if name := pairName(a, b); !chosen[name] && !s.tried[name] {

@@ -167,7 +167,9 @@ func (s *step) rescanned() *step {
 func (s *step) inputs() (all []string) {
 	for i := range s.Tokens {
 		value, ok := s.input(i)
-		if ok && !s.Is(i-1, "limit", "offset") && !(s.Is(i-1, "select") && s.Is(i+1, "from", "as")) {
+		isRowCount := s.Is(i-1, "limit", "offset")
+		isPlaceholder := s.Is(i-1, "select") && s.Is(i+1, "from", "as") // as in SELECT 1 FROM t
+		if ok && !isRowCount && !isPlaceholder {
 			all = append(all, strings.Split(strings.Trim(strings.ReplaceAll(value, `"`, ""), "{}"), ",")...) // it may be an array
 		}
 	}

@@ -26,7 +26,10 @@ type Result struct {
 // Validate returns an error unless a text is one query that only reads.
 func Validate(query string) error {
 	all := sqlscan.Split(query)
-	if s := all[0]; len(all) > 1 || s.Kind != sqlscan.Data || s.Writes || s.Locks || s.Incomplete || s.Is(0, "copy") {
+	s := all[0]
+	isQuery := s.Kind == sqlscan.Data && !s.Incomplete && !s.Is(0, "copy")
+	onlyReads := !s.Writes && !s.Locks
+	if len(all) > 1 || !isQuery || !onlyReads {
 		return fmt.Errorf("an invariant is one query that only reads, and %q is not", query)
 	}
 	return nil

@@ -49,7 +49,11 @@ func (o *observer) ask(call func() error) error {
 
 // writes reports whether a statement may write or lock, so that its transaction has a commit.
 func (o *observer) writes(s *pgproxy.Statement) bool {
-	return s.Writes || s.Locks || s.Kind == sqlscan.Data && o.session.inspector.callsVolatile(o.follower.client.Login.Database, s.Calls)
+	if s.Writes || s.Locks {
+		return true
+	}
+	// A query can write through a function, but only if that is volatile.
+	return s.Kind == sqlscan.Data && o.session.inspector.callsVolatile(o.follower.client.Login.Database, s.Calls)
 }
 
 // Intercepts implements pgproxy.Observer.

@@ -181,7 +181,9 @@ func (c *Conn) query(m message) {
 		q.String = strings.Join(texts, "\n;") // a statement may end with a comment
 	}
 	intercepts := c.ok() && c.observer.Intercepts(all)
-	if intercepts && (len(all) > 1 || c.status == statusIdle && all[0].Kind == sqlscan.Data) {
+	// The server would run all statements, or a statement and its commit, with no pause for a fault.
+	autocommits := len(all) == 1 && c.status == statusIdle && all[0].Kind == sqlscan.Data
+	if intercepts && (len(all) > 1 || autocommits) {
 		c.stepThrough(all)
 		return
 	}
@@ -212,10 +214,13 @@ func (c *Conn) stepThrough(all []*Statement) {
 		s := all[i]
 		controls := s.Kind == sqlscan.Begin || s.Kind == sqlscan.Commit || s.Kind == sqlscan.Rollback
 		c.start(s)
-		if c.ok() && c.status == statusIdle && (s.Kind == sqlscan.Savepoint || controls && chains(s)) {
+		// The server refuses these in an implicit transaction, but would accept them in the proxy's block.
+		needsBlock := s.Kind == sqlscan.Savepoint || controls && chains(s)
+		if c.ok() && c.status == statusIdle && needsBlock {
 			c.fail(sqlstate.New("25P01", "%s can only be used in transaction blocks", s.Text), abortTransaction)
 		}
-		if c.ok() && c.status == statusIdle && !ownBlock && !controls {
+		beginsImplicitly := c.status == statusIdle && !ownBlock && !controls
+		if c.ok() && beginsImplicitly {
 			c.hidden("BEGIN")
 			ownBlock = true
 		}

@@ -90,7 +90,9 @@ func attemptsAlone(e evidence, class run.Class) int {
 // contradicts reports whether a run has reached the faults of a failed one, violates no other check,
 // and lacks one of its failures.
 func contradicts(again, failed evidence) bool {
-	return len(again.faults) >= len(failed.faults) && !again.violated && (!again.failed || len(subtract(failed.tests, again.tests)) > 0)
+	reachedFaults := len(again.faults) >= len(failed.faults)
+	lacksFailure := !again.failed || len(subtract(failed.tests, again.tests)) > 0
+	return reachedFaults && !again.violated && lacksFailure
 }
 
 // runAlone runs a trial again while no other executes. So do the runs that then classify it.

@@ -9,8 +9,8 @@ import (
 	"simulacrum/simtest/cli/flags"
 )
 
-// DefaultSeeds is the number of runs with random faults if Config.Sweep has no seeds. With at most
-// maxRandomFaults in each, they draw every kind several times.
+// DefaultSeeds is the number of runs with random faults if Config.Sweep has no seeds. With two
+// faults in each on average, they are likely to draw every kind several times.
 const DefaultSeeds = 20
 
 // DefaultTimeout is the default of Config.Timeout. It is that of go test.

@@ -64,7 +64,13 @@ func (p *planner) usableKinds() []string {
 		kinds = FaultKinds
 	}
 	return slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool {
-		return len(p.nodes) == 0 && IsClusterKind(kind) || p.counts.Commits == 0 && (p.counts.Statements == 0 || kind == "cut" || kind == "40003")
+		switch {
+		case IsClusterKind(kind) && len(p.nodes) == 0:
+			return true
+		case kind == "cut", kind == "40003": // they hide the outcome of a commit
+			return p.counts.Commits == 0
+		}
+		return p.counts.Commits == 0 && p.counts.Statements == 0
 	})
 }
 

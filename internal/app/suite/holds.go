@@ -14,10 +14,12 @@ import (
 	"simulacrum/simtest/run"
 )
 
-// DefaultPairs is the default of -pairs.
+// DefaultPairs is the default of -pairs. It is small, because each pair runs the whole suite once more
+// for every place. A warning counts the pairs that are left.
 const DefaultPairs = 2
 
-// shorterBy divides a hold whose length alone fails the suite.
+// shorterBy divides a hold whose length alone fails the suite. The result must be far below the test's
+// limit on time, and still let a request overtake, since only one shorter hold is tried.
 const shorterBy = 8
 
 // searchPlace runs the suite with the hold of a seed. While the suite passes, it continues with the
@@ -29,7 +31,9 @@ func (r *suiteRunner) searchPlace(seed uint64) (*session, error) {
 	if err != nil || first.failed() {
 		return first, err
 	}
-	if last := &first.Verdicts[len(first.Verdicts)-1]; last.Check == checkInjected && last.Valid == checker.Vacuous && seed > r.replaySeed() {
+	last := &first.Verdicts[len(first.Verdicts)-1]
+	missedHold := last.Check == checkInjected && last.Valid == checker.Vacuous
+	if missedHold && seed > r.replaySeed() {
 		last.Valid, last.Unjudged = checker.OK, true // many statements depend on timing
 		first.Caveats = append(first.Caveats, "untested, since the suite did not reach it again: a race "+race.Place(hold.Hold.Place()).String())
 	}
@@ -168,7 +172,8 @@ const (
 // wait for its own statement fails under any hold.
 func confirmWithoutRace(e, control evidence, rerun rerunFunc) (diagnosis, error) {
 	repeats := func(again evidence) bool {
-		return again.violated || again.failed && !failsLike(again, control) && sharesFailedTest(e, again)
+		failsBeyondDelay := again.failed && !failsLike(again, control)
+		return again.violated || failsBeyondDelay && sharesFailedTest(e, again)
 	}
 	late, err := failsIfLate(e, control, rerun)
 	if err != nil {
@@ -233,7 +238,8 @@ func sharesFailedTest(a, b evidence) bool {
 
 // failsLike reports whether the mere delay of a control run has failed all the tests that fail in e.
 func failsLike(e, control evidence) bool {
-	return control.failed && len(control.faults) > 0 && !control.raced && !control.violated && len(subtract(e.tests, control.tests)) == 0
+	onlyDelayed := len(control.faults) > 0 && !control.raced && !control.violated
+	return onlyDelayed && control.failed && len(subtract(e.tests, control.tests)) == 0
 }
 
 // delayOnly returns the faults that delay a connection as long as in a run, but let no request overtake.

@@ -38,7 +38,9 @@ func Run(signaled context.Context, c *output.Console, config Config, args []stri
 			code = cmp.Or(code, run.ExitInternal)
 		}
 	}
-	if signaled.Err() != nil && (err != nil || code == run.ExitOK || code == run.ExitVacuous) {
+	// A failure stands even if the sweep was interrupted, but a pass would claim runs that were not made.
+	hasFailure := err == nil && code != run.ExitOK && code != run.ExitVacuous
+	if signaled.Err() != nil && !hasFailure {
 		fmt.Fprintln(c.Err, "simulate: interrupted")
 		return run.ExitStopped
 	}

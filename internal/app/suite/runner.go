@@ -270,7 +270,8 @@ func (r *suiteRunner) isRecorded(seed uint64) bool {
 
 // ReplayCommand implements sweep.LiveRunner. Without a recording, it runs the suite with the seed again.
 func (r *suiteRunner) ReplayCommand(seed uint64) string {
-	if !r.isRecorded(seed) && (r.failed != nil || r.Sweep.Sweep && r.Sweep.First == r.Sweep.Last) {
+	hasOneSeed := r.Sweep.Sweep && r.Sweep.First == r.Sweep.Last
+	if !r.isRecorded(seed) && (r.failed != nil || hasOneSeed) {
 		return r.Command()
 	}
 	if !r.isRecorded(seed) {

@@ -104,7 +104,9 @@ func (t *trial) openForReplay() (interleave.Database, error) {
 // selectsRequest applies -match and -skip.
 func (r *suiteRunner) selectsRequest(statements []string) bool {
 	match, except := r.Filter.Match, r.Filter.Except
-	return (match == nil || slices.ContainsFunc(statements, match.MatchString)) && (except == nil || !slices.ContainsFunc(statements, except.MatchString))
+	matched := match == nil || slices.ContainsFunc(statements, match.MatchString)
+	skipped := except != nil && slices.ContainsFunc(statements, except.MatchString)
+	return matched && !skipped
 }
 
 // judgeInterleavings adds the races to a verdict, and that to the session. The application has not run

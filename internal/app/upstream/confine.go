@@ -118,9 +118,10 @@ func namesDatabase(s *sqlscan.Statement, i int) bool {
 		if s.Is(option, "=") {
 			option--
 		}
-		isTemplate := s.Is(0, "create") && option > position && s.Name(option) == "template" && !s.Is(i, "default") &&
-			s.Tokens[i].Text != "template0" && s.Tokens[i].Text != "template1"
-		return i == position || isTemplate || i == 5 && s.Is(3, "rename")
+		isTemplate := s.Is(0, "create") && option > position && s.Name(option) == "template"
+		isBuiltIn := s.Is(i, "default") || s.Tokens[i].Text == "template0" || s.Tokens[i].Text == "template1"
+		isNewName := i == 5 && s.Is(3, "rename") // ALTER DATABASE a RENAME TO b
+		return i == position || isNewName || isTemplate && !isBuiltIn
 	}
 	if s.Is(0, "alter") {
 		return s.Is(1, "role", "user") && s.Is(i-2, "in") && s.Is(i-1, "database")
@@ -137,12 +138,14 @@ func namesDatabase(s *sqlscan.Statement, i int) bool {
 // reachesOutside returns the part of a statement that would act outside the copy, or "". On a
 // temporary server, only what keeps the copy from being dropped counts.
 func reachesOutside(s *sqlscan.Statement, local bool) string {
-	if s.Kind == sqlscan.Data && !s.Incomplete && !s.Is(0, "copy") && !slices.ContainsFunc(s.Calls, isSystemFunction) && !slices.ContainsFunc(s.Targets, isSharedCatalog) {
+	isPlainData := s.Kind == sqlscan.Data && !s.Incomplete && !s.Is(0, "copy")
+	if isPlainData && !slices.ContainsFunc(s.Calls, isSystemFunction) && !slices.ContainsFunc(s.Targets, isSharedCatalog) {
 		return "" // most statements
 	}
 	texts := []string{withoutLiterals(s)}
 	for i, t := range s.Tokens {
-		if t.Kind == parser.StringToken && (s.Is(0, "do") || s.Is(0, "create") && s.Is(i-1, "as")) {
+		isRoutineBody := s.Is(0, "do") || s.Is(0, "create") && s.Is(i-1, "as")
+		if t.Kind == parser.StringToken && isRoutineBody {
 			texts = append(texts, sqlComment.ReplaceAllString(t.Text, ""))
 		}
 	}
