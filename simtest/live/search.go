@@ -19,7 +19,7 @@ import (
 
 // EachCommit is simulate exec -each-commit for a Go test. It runs the test once as it is, and then twice
 // for each commit that writes: the connection is cut after the commit has taken effect, and before it
-// has. A program cannot tell these two apart, and must come to the right result in both. Each run is
+// has. Both look the same to a program, which must come to the right result in each. Each run is
 // a subtest with a new cluster.
 //
 // A run that fails names the statements of its commit, and prints the line that replays it. Commits of

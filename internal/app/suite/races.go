@@ -19,7 +19,7 @@ func (c *Config) accepts(name string) bool {
 	return slices.ContainsFunc(c.Accept, func(re string) bool { return regexp.MustCompile(re).MatchString(name) })
 }
 
-// acceptHint tells the user how to accept a race or a duplicate commit.
+// acceptHint returns instructions for accepting a race or a duplicate commit.
 func (r *suiteRunner) acceptHint(name string) string {
 	if r.test != nil {
 		return fmt.Sprintf("add %#q to Config.Races.Accept", regexp.QuoteMeta(name))
