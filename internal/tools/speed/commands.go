@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -20,11 +21,19 @@ const mutantBudget = "20s"
 
 var medianPattern = regexp.MustCompile(`median processor time to detection: (\S+)`)
 
+// patchFolder returns the folder of the mutants in a tree. Older commits have no internal/tools.
+func patchFolder(root string) string {
+	folder := filepath.Join(root, "internal/tools/mutants/patches")
+	if _, err := os.Stat(folder); err != nil {
+		return filepath.Join(root, "internal/mutants/patches")
+	}
+	return folder
+}
+
 // measureMutants compares the time to detect the M mutants of the base commit. Each tree has its own
 // cut of their patches. The mutant runner keeps its scores, so a repetition measures only what changed.
 func (c *comparison) measureMutants() ([]target, error) {
-	const patches = "internal/tools/mutants/patches"
-	files, err := filepath.Glob(filepath.Join(c.baseTree, patches, "M*.patch"))
+	files, err := filepath.Glob(filepath.Join(patchFolder(c.baseTree), "M*.patch"))
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +43,7 @@ func (c *comparison) measureMutants() ([]target, error) {
 	}
 	var seconds []float64
 	for _, root := range []string{c.baseTree, "."} {
-		cmd := exec.Command("go", "run", "./internal/tools/mutants", "-C", root, "-dir", filepath.Join(root, patches), "-out", "simulate-out/mutants",
+		cmd := exec.Command("go", "run", "./internal/tools/mutants", "-C", root, "-dir", patchFolder(root), "-out", "simulate-out/mutants",
 			"-only", strings.Join(ids, ","), "-sweeps-only", "-choose", "patch", "-budget", mutantBudget, "-jobs", "1")
 		out, err := cmd.CombinedOutput() // it fails if the budget leaves a mutant uncaught
 		median := medianPattern.FindSubmatch(out)
