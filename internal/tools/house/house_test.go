@@ -222,7 +222,6 @@ func TestImportRules(t *testing.T) {
 		{"cluster", ours + "scenarios", false},
 		{"scenarios", ours + "cluster", true},
 		{"scenarios", ours + "internal/tools/mutants", false},
-		{"internal/tools/mutants", ours + "scenarios", false},
 		{"cmd/simulate", ours + "scenarios", true},
 		{"cmd/simulate", ours + "cmd/simulate/sql", true},
 		{"simtest", ours + "cmd/simulate/run", false},

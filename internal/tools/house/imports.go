@@ -18,13 +18,10 @@ type importRule struct {
 	use    string // what to do instead
 }
 
-const (
-	belowHarness    = "imports go from cmd to scenarios to simtest to nemesis, checker and sim"
-	harnessArgument = "an argument or a small interface that the harness supplies"
-)
+const hostHelpers = "it runs under simulation, and helpers outside package determinism's scope may read the host"
 
-// Import paths of our own rooms are written relative to the module, prefixed with
-// a dot and a slash, so that "./db" is never confused with a library.
+// importRules forbid imports that the order of folders in layers.go would allow. Packages of this
+// module are written with a leading "./", so that "./db" is never confused with a library.
 var importRules = []importRule{
 	{
 		room: "sim/env", except: []string{"sim/env/envtest", "sim/env/realenv"},
@@ -33,18 +30,13 @@ var importRules = []importRule{
 		use: "the standard library, or a room above the seam",
 	},
 	{
-		room: "sim", ban: []string{"./db", "./cluster", "./nemesis", "./checker", "./workloads", "./scenarios"},
-		why: "the framework could test anybody's system",
-		use: "package cluster, where simulator and database meet",
-	},
-	{
 		room: "", except: []string{"sim/guest"}, ban: []string{"github.com/tetratelabs/wazero"},
 		why: "one package knows how guests are run",
 		use: "sim/guest, or simtest/program above it",
 	},
 	{
 		room: "db", only: []string{"./sim/env"},
-		ban: []string{"./sim", "./cluster", "./nemesis", "./checker", "./workloads", "./scenarios", "./internal"},
+		ban: []string{"./sim", "./checker", "./internal"},
 		why: "the database could run anywhere",
 		use: "sim/env, the one thing both halves know",
 	},
@@ -100,74 +92,39 @@ var importRules = []importRule{
 		use: "arguments: placement.Store, Range and Liveness, which a queue of db/store fills in",
 	},
 	{
-		room: "checker", ban: []string{"./db", "./cluster", "./nemesis", "./workloads", "./scenarios", "./sim"},
-		why: "a checker judges a history, whoever made it",
-		use: "checker/history",
+		room: "nemesis", ban: []string{"./checker"},
+		why: "faults do not depend on how a run is judged",
+		use: "a Report, from which the harness derives its verdicts",
 	},
 	{
-		room: "nemesis", ban: []string{"./db", "./cluster", "./workloads", "./scenarios", "./checker"},
-		why: "faults know no database",
-		use: "the small Target interface, which cluster satisfies",
-	},
-	{
-		room: "workloads/internal/sqlgen/corpus", ban: []string{"./db", "./cluster", "./scenarios", "./nemesis"},
-		only: []string{"./db/sql/parser", "./db/sql/tree", "./db/sql/builtins", "./cluster/sqltest/testdata", "./db/sql/conn/testdata", "./db/sql/memdb/testdata", "./db/sql/search/testdata"},
+		room: "workloads/internal/sqlgen/corpus", ban: []string{"./db", "./nemesis"},
+		only: []string{"./db/sql/parser", "./db/sql/tree", "./db/sql/builtins", "./db/sql/conn/testdata", "./db/sql/memdb/testdata", "./db/sql/search/testdata"},
 		why:  "the corpus needs only the database's syntax, signatures and examples",
 		use:  "a query in the episode's session",
 	},
 	{
-		room: "workloads/internal/sqlgen", except: []string{"workloads/internal/sqlgen/corpus"}, ban: []string{"./db", "./cluster", "./scenarios", "./nemesis"},
+		room: "workloads/internal/sqlgen/differential", ban: []string{"./db", "./nemesis"},
 		only: []string{"./db/sql/parser", "./db/sql/tree"},
 		why:  "an oracle may need the database's syntax, but must not share its evaluation",
 		use:  "a connection that the scenario supplies",
 	},
 	{
-		room: "workloads", except: []string{"workloads/internal/sqlgen/corpus", "workloads/internal/sqlgen/differential"}, ban: []string{"./db", "./cluster", "./scenarios", "./nemesis"},
+		room: "workloads", except: []string{"workloads/internal/sqlgen/corpus", "workloads/internal/sqlgen/differential"}, ban: []string{"./db", "./nemesis"},
 		why: "a workload could run against anybody's system",
 		use: "the small client interface that the workload declares",
 	},
 	{
-		room: "cluster", ban: []string{"./scenarios", "./internal"}, only: []string{"./internal/swarm"},
-		why: "nothing imports upward",
-		use: "scenarios, which joins cluster, faults and workloads (the interfaces of nemesis and workloads are cluster's to satisfy)",
-	},
-	{
-		room: "", except: []string{"cmd"}, ban: []string{"./cmd"},
-		why: "commands are at the top of the import graph",
-		use: "the packages below simtest, or scenarios/runner for the database",
-	},
-	{
-		// simtest/live and simtest/dbtest serve the database to outside clients, so they stand above scenarios.
-		room: "simtest", except: []string{"simtest/live", "simtest/dbtest"}, ban: []string{"./scenarios", "./cluster", "./db", "./workloads", "./simtest/live", "./simtest/dbtest"},
+		room: "simtest", ban: []string{"./db"},
 		why: "the harness is the same for every system under test",
 		use: "an interface of the harness, which scenarios implements for the database",
 	},
-	{room: "sim", ban: []string{"./simtest"}, why: belowHarness, use: harnessArgument},
-	{room: "db", ban: []string{"./simtest"}, why: belowHarness, use: harnessArgument},
-	{room: "nemesis", ban: []string{"./simtest"}, why: belowHarness, use: harnessArgument},
-	{room: "checker", ban: []string{"./simtest"}, why: belowHarness, use: harnessArgument},
-	{room: "workloads", ban: []string{"./simtest"}, why: belowHarness, use: harnessArgument},
 	{
 		room: "cluster", ban: []string{"./simtest"}, only: []string{"./simtest/world"},
 		why: "a cluster needs machines, not runs",
 		use: "simtest/world",
 	},
-	{
-		room: "scenarios", ban: []string{"./internal"}, only: []string{"./internal/app", "./internal/excuse", "./internal/swarm"},
-		why: "nothing imports upward",
-		use: "an argument or a small interface",
-	},
-	{room: "internal/swarm", ban: []string{"./"}, why: "cluster and scenarios both import it", use: "the standard library"},
-	{
-		room: "internal/app", ban: []string{"./scenarios", "./cluster"}, only: []string{"./scenarios/outside"},
-		why: "it serves both the simulated database and a real PostgreSQL",
-		use: "a function or an interface that each of them supplies",
-	},
-	{
-		room: "internal", except: []string{"internal/tools/house", "internal/tools/clients", "internal/app"}, ban: []string{"./scenarios", "./cluster"},
-		why: "the tools of the house read code, they do not run it in process",
-		use: "the built command, as a subprocess",
-	},
+	{room: "cluster", ban: []string{"./internal"}, only: []string{"./internal/swarm"}, why: hostHelpers, use: "env.Env"},
+	{room: "scenarios", ban: []string{"./internal"}, only: []string{"./internal/app", "./internal/excuse", "./internal/swarm"}, why: hostHelpers, use: "env.Env"},
 }
 
 // layers orders the rooms of the database: each may import only rooms with a
@@ -240,13 +197,19 @@ func importProblems(rel string, imports []string) []string {
 				out = append(out, fmt.Sprintf("%s imports %s: %s; use %s", rel, name, r.why, r.use))
 			}
 		}
+		out = append(out, folderProblem(rel, name)...)
 		out = append(out, layerProblem(rel, name)...)
 		out = append(out, libraryProblem(rel, name)...)
 	}
 	return out
 }
 
+// binds reports whether the rule applies to a package. It does not if the order of folders puts the
+// package above the rule's folder, as it does simtest/live.
 func (r importRule) binds(rel string) bool {
+	if r.room != "" && placeOf(rel) != placeOf(r.room) {
+		return false
+	}
 	for _, e := range r.except {
 		if source.In(rel, e) {
 			return false
