@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/simtest/internal/fisher"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )
@@ -131,8 +132,8 @@ func (e *evidence) conclude(r *Report) {
 	case e.mayHideFailures():
 		r.Reason = fmt.Sprintf("%s\nBut %d had no verdict, and may have the failure. One is\n  %s", counts, e.undecided, e.whyUndecided)
 	case len(unreached) == 0 && e.counted >= needed:
-		r.Answer, r.Confidence = Gone, confidence
-		r.Reason = fmt.Sprintf("%s\nThe confidence is %.0f%%.", counts, 100*confidence)
+		r.Answer, r.Confidence = Gone, fisher.Confidence
+		r.Reason = fmt.Sprintf("%s\nThe confidence is %.0f%%.", counts, 100*r.Confidence)
 	case len(unreached) > 0 && e.runs >= needed:
 		r.Unreached = unreached
 		r.Reason = fmt.Sprintf("The run is stale. Every failure had these, and none of %d fresh seeds has them:\n  %s\n"+

@@ -1,12 +1,14 @@
 package recheck
 
-import "math"
+import (
+	"math"
+
+	"simulacrum/simtest/internal/fisher"
+)
 
 const (
-	// confidence is that of the answer Gone.
-	confidence = 0.99
 	// risk is the chance that the lower bound is too high, and also the chance that undecided runs hide the failure.
-	risk = (1 - confidence) / 2
+	risk = (1 - fisher.Confidence) / 2
 	// maxRuns limits the runs of a search.
 	maxRuns = 20_000
 )
@@ -38,16 +40,5 @@ func chanceOfFewer(k, n int, p float64) (sum float64) {
 	return sum
 }
 
-// passesNeeded returns how many runs must pass to show that a rate has dropped, if failed of runs failed
-// before. That is Fisher's exact test: at an unchanged rate, the chance that all failures are among the
-// former runs must be at most 1 - confidence. The result is above maxRuns if no search can make that many.
-func passesNeeded(failed, runs int) int {
-	chance := 1.0
-	for passes := 1; passes <= maxRuns; passes++ {
-		chance *= float64(runs+passes-failed) / float64(runs+passes)
-		if chance <= 1-confidence {
-			return passes
-		}
-	}
-	return maxRuns + 1
-}
+// passesNeeded is fisher.PassesNeeded, but returns maxRuns + 1 if no search can make that many runs.
+func passesNeeded(failed, runs int) int { return min(fisher.PassesNeeded(failed, runs), maxRuns+1) }

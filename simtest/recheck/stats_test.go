@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"simulacrum/simtest/internal/fisher"
 	"simulacrum/simtest/spec"
 )
 
@@ -28,7 +29,7 @@ func TestWrongGoneIsRarerThanStated(t *testing.T) {
 		for k := 1; k <= n; k++ {
 			wrong += (chanceOfFewer(k+1, n, rate) - chanceOfFewer(k, n, rate)) * math.Pow(1-rate, float64(passesNeeded(k, n)))
 		}
-		if wrong > 1-confidence {
+		if wrong > 1-fisher.Confidence {
 			t.Fatalf("gone is wrong with the probability %v", wrong)
 		}
 	})
@@ -58,8 +59,8 @@ func TestTooFewPassesAreNoAnswer(t *testing.T) {
 
 func TestPassesNeededIsFishersTest(t *testing.T) {
 	// The chance that 2 of 2 failures precede m passes is 1 / C(m+2, 2), which is below 1 % from m = 13 on.
-	for _, c := range [][3]int{{2, 2, 13}, {1, 10, 990}, {0, 10, maxRuns + 1}} {
-		if got := passesNeeded(c[0], c[1]); got < c[2] || got > c[2]+c[2]/500 {
+	for _, c := range [][3]int{{2, 2, 13}, {1, 10, 990}, {10, 10, 3}, {2, 100, 896}, {1, 1000, maxRuns + 1}, {0, 10, maxRuns + 1}} {
+		if got := passesNeeded(c[0], c[1]); got != c[2] {
 			t.Errorf("%d of %d: %d passes, want %d", c[0], c[1], got, c[2])
 		}
 	}

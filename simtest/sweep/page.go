@@ -14,6 +14,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/report"
+	"simulacrum/simtest/internal/fisher"
 	"simulacrum/simtest/run"
 )
 
@@ -74,7 +75,10 @@ func (g *pageGroup) Class() string {
 }
 
 // CleanRuns returns how many passing runs show that the failure is gone.
-func (g *pageGroup) CleanRuns() int { return cleanRunsNeeded(g.Failed, g.Runs) }
+func (g *pageGroup) CleanRuns() int { return fisher.PassesNeeded(g.Failed, g.Runs) }
+
+// ConfidencePercent returns the confidence with which they show it.
+func (*pageGroup) ConfidencePercent() int { return 100 * fisher.Confidence }
 
 type pageFault struct {
 	Kind string

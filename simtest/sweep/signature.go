@@ -2,8 +2,6 @@ package sweep
 
 import (
 	"cmp"
-	"math"
-	"sort"
 	"strings"
 
 	"simulacrum/simtest/run"
@@ -75,19 +73,4 @@ func (t *tally) group(signature string, g failureGroup) {
 		}
 	}
 	t.Groups[signature] = g
-}
-
-// cleanRunsNeeded returns how many further runs must pass to show, with 95% confidence, that a
-// failure seen in failed of runs is gone. It is the smallest number for which Fisher's exact test
-// rejects an unchanged failure rate, so it allows for the uncertainty of a rate from few failures.
-func cleanRunsNeeded(failed, runs int) int {
-	logFactorial := func(n int) float64 {
-		v, _ := math.Lgamma(float64(n + 1))
-		return v
-	}
-	// One failure needs the most: 19 times as many runs.
-	return sort.Search(19*runs, func(clean int) bool {
-		allEarly := logFactorial(runs) - logFactorial(runs-failed) + logFactorial(runs+clean-failed) - logFactorial(runs+clean)
-		return allEarly <= math.Log(0.05)
-	})
 }
