@@ -29,6 +29,7 @@ const (
 	maxStormRepeats = 1000
 )
 
+// holdLengths are long enough for a local round trip, a remote one, and a time-out.
 var holdLengths = []time.Duration{20 * time.Millisecond, 200 * time.Millisecond, 1500 * time.Millisecond}
 
 // amplify takes several random steps that add faults or make them more frequent. A good step causes a
@@ -59,7 +60,8 @@ func (w *rewriter) mayDelayTasks() bool {
 		return false
 	}
 	return slices.ContainsFunc(w.stored.Plan.Faults, func(f nemesis.Fault) bool {
-		return f.Drawn && (f.Kind == nemesis.Pause || f.Kind == nemesis.HoldTask || f.Kind == nemesis.Buggify)
+		delaysTasks := f.Kind == nemesis.Pause || f.Kind == nemesis.HoldTask || f.Kind == nemesis.Buggify
+		return f.Drawn && delaysTasks
 	})
 }
 

@@ -57,7 +57,8 @@ func (f *futures) isDoomed() bool {
 // which is narrowed to the failing one instead.
 func findCause(failing *Trial, failure *spec.Origin, b Budget) (c cause) {
 	s, isScenario := failing.Subject.(*scenario)
-	if !isScenario || failing.details == nil || !b.hasTime() || failing.details.narrow(s.spec.Clone(), 0) {
+	canFork := isScenario && failing.details != nil
+	if !canFork || !b.hasTime() || failing.details.narrow(s.spec.Clone(), 0) {
 		return c
 	}
 	failing = cutShort(failing, func(t *Trial) bool { return t.Result.FailsLike(failure) })
@@ -91,7 +92,9 @@ func (f *forker) fork(event uint64, n int) *futures {
 		return job{future, f.failing.Result.Seed, func(t *Trial, err error) bool {
 			at.Total++
 			switch {
-			case err != nil || t.details == nil || t.Result.Outcome != f.failing.Result.Outcome || t.details.violatedAt > d.violatedAt+futureSlack:
+			case err != nil || t.details == nil: // the fork did not run to its end
+			case t.Result.Outcome != f.failing.Result.Outcome: // it passed, or failed in another way
+			case t.details.violatedAt > d.violatedAt+futureSlack: // a much later violation has its own cause
 			case t.Result.FailsLike(f.failure):
 				at.Failed++
 			case !isCausedByCut(t):

@@ -163,10 +163,14 @@ func (x *contrast) ranked(maxProbes int, keep func(name string) bool) []string {
 		return cmp.Or(cmp.Compare(x.inPassing[a], x.inPassing[b]), cmp.Compare(x.common[b], x.common[a]), cmp.Compare(a, b))
 	}) {
 		isProbe := strings.HasPrefix(name, probePrefix)
-		if strings.HasPrefix(name, checkPrefix) || strings.HasPrefix(name, volumePrefix) || x.isOvertime(name) || !keep(name) || isProbe && maxProbes == 0 {
+		isBasic := strings.HasPrefix(name, checkPrefix) || strings.HasPrefix(name, volumePrefix) // basics chooses those
+		if isBasic || x.isOvertime(name) || !keep(name) {
 			continue
 		}
 		if isProbe {
+			if maxProbes == 0 {
+				continue
+			}
 			maxProbes--
 		}
 		chosen = append(chosen, name)
@@ -180,7 +184,9 @@ func (x *contrast) ranked(maxProbes int, keep func(name string) bool) []string {
 func (x *contrast) basics() []string {
 	names := []string{}
 	for _, check := range checksOf(x.failure) {
-		if x.listed[check] || x.passed == 0 && (x.failed == 0 || x.listedByFailures[check]) {
+		// Without a passing run, only the failures can show that the check is always listed.
+		isPresumedListed := x.passed == 0 && (x.failed == 0 || x.listedByFailures[check])
+		if x.listed[check] || isPresumedListed {
 			names = append(names, checkPrefix+check)
 		}
 	}
@@ -222,7 +228,8 @@ func (x *contrast) eachRun() []string {
 func (x *contrast) someRun(required []string) []string {
 	names := x.ranked(maxSomeRunProbes, func(name string) bool { return !slices.Contains(required, name) })
 	for _, name := range slices.Sorted(maps.Keys(x.inPassing)) {
-		if strings.HasPrefix(name, pinPrefix) && x.common.lacks(name) && !slices.Contains(required, name) && 2*x.inPassing[name] > x.passed+x.failed {
+		isFrequentPin := strings.HasPrefix(name, pinPrefix) && 2*x.inPassing[name] > x.passed+x.failed
+		if isFrequentPin && x.common.lacks(name) && !slices.Contains(required, name) {
 			names = append(names, name)
 		}
 	}

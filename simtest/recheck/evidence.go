@@ -119,7 +119,11 @@ func (e *evidence) awaitsFreshSeeds() bool {
 
 // isComplete reports whether more runs are pointless.
 func (e *evidence) isComplete() bool {
-	return e.runs >= e.limit || e.runs >= minRuns && e.counted >= e.wanted && len(e.unreached()) == 0
+	if e.runs >= e.limit {
+		return true
+	}
+	hasEnoughRuns := e.runs >= minRuns && e.counted >= e.wanted
+	return hasEnoughRuns && len(e.unreached()) == 0
 }
 
 // conclude fills in the answer of a search without a violation.

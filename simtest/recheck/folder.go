@@ -80,8 +80,9 @@ func mayHaveFailed(file string) bool {
 // has its own rate, and so stands alone.
 func addToGroup(cases []*Case, c *Case) []*Case {
 	isGrouped := func(c *Case) bool { return c.Origin.Failed() && c.Origin.Rate == nil }
+	failsAlike := func(a, b *Case) bool { return a.Name == b.Name && a.Origin.Signatures[0] == b.Origin.Signatures[0] }
 	for _, first := range cases {
-		if isGrouped(c) && isGrouped(first) && first.Name == c.Name && first.Origin.Signatures[0] == c.Origin.Signatures[0] {
+		if isGrouped(c) && isGrouped(first) && failsAlike(first, c) {
 			first.siblings = append(first.siblings, c)
 			return cases
 		}
@@ -115,7 +116,12 @@ func unstoredFailures(dir string, sweeps []sweep.Stored, cases []*Case) (errs []
 // That rate belongs to the sweep's scenario, and not to the stored run.
 func (l Loader) addSweepRate(c *Case, sweeps []sweep.Stored) {
 	stored, isScenario := c.Subject.(*scenario)
-	if !isScenario || !c.Origin.Failed() || c.Origin.Rate != nil || c.replaysSession() || stored.scriptsChanged {
+	lacksRate := c.Origin.Failed() && c.Origin.Rate == nil
+	if !isScenario || !lacksRate {
+		return
+	}
+	// The sweep ran the application itself, or other scripts, so its rate does not describe this case.
+	if c.replaysSession() || stored.scriptsChanged {
 		return
 	}
 	for _, s := range sweeps {
@@ -146,8 +152,8 @@ func (l Loader) addSweepRate(c *Case, sweeps []sweep.Stored) {
 
 // hasRun reports whether a result of a sweep is the stored run of the case or of a sibling.
 func (c *Case) hasRun(r *run.Result) bool {
-	return r.Origin != nil && r.Trace == c.Origin.Trace && r.FailsLike(c.Origin) ||
-		slices.ContainsFunc(c.siblings, func(sibling *Case) bool { return sibling.hasRun(r) })
+	isOwnRun := r.Origin != nil && r.Trace == c.Origin.Trace && r.FailsLike(c.Origin)
+	return isOwnRun || slices.ContainsFunc(c.siblings, func(sibling *Case) bool { return sibling.hasRun(r) })
 }
 
 // sweepRate returns the rate of a failure among the results of a sweep. It is that among all runs,

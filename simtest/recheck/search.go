@@ -66,8 +66,14 @@ func (s *search) add(t *Trial) {
 	}
 }
 
+// continues reports whether another run could change the answer.
 func (s *search) continues() bool {
-	return s.found == nil && s.broken == nil && s.cutOnly == nil && s.others < maxOtherViolations && (s.evidence == nil || !s.evidence.isComplete())
+	hasDecisiveRun := s.found != nil || s.broken != nil || s.cutOnly != nil
+	if hasDecisiveRun || s.others >= maxOtherViolations {
+		return false
+	}
+	// Without a former rate no number of passing runs is enough, so only the budget ends the search.
+	return s.evidence == nil || !s.evidence.isComplete()
 }
 
 // run makes up to limit more runs.

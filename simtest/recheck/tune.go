@@ -11,8 +11,12 @@ import (
 )
 
 const (
+	// maxCandidates is small, so that each candidate gets enough runs for an estimate of its rate.
 	maxCandidates = 20
+	// maxTuningRuns ends the tuning of a scenario whose runs are so quick that the budget would not.
 	maxTuningRuns = 10_000
+	// exploringPercent of the budget may add candidates. The rest lets the last ones show their rates.
+	exploringPercent = 85
 	// tuningRound is small, because a budget may allow only a hundred runs, and each should learn from the last.
 	tuningRound = 4
 	// Tuning ends early when the best candidate has failed in goodRate of at least goodRuns runs.
@@ -49,6 +53,10 @@ const (
 	sampledFailures = 6
 	// The cost of a run is its events, plus setupEvents for its start and its checks.
 	setupEvents = 1000
+	// A plan of halvingFaults halves a score, so that the size of a plan decides only between similar rates.
+	halvingFaults = 50
+	// A stray run weighs as much as strayWeight failures, since it can keep a recheck from answering "gone".
+	strayWeight = 4
 )
 
 // candidate is a form of the failing subject, with the runs that it has had.
@@ -101,7 +109,7 @@ func tune(subjects []Subject, found *Trial, failure *spec.Origin, b Budget) *can
 	}
 	x.due = slices.Clone(x.candidates)
 	b.round = tuningRound
-	b.share(85).runJobs("raising the rate", maxTuningRuns, x.explore)
+	b.share(exploringPercent).runJobs("raising the rate", maxTuningRuns, x.explore)
 	if !x.isDone() {
 		b.runJobs("comparing candidates", finalRuns, func(int) job { return x.try(x.draw()) })
 	}
@@ -146,7 +154,8 @@ func (x *tuner) explore(i int) job {
 // cheapen schedules the cheaper forms of the best candidate, once its rate is roughly known. It first waits
 // for the results of earlier forms, since one of them may become the best.
 func (x *tuner) cheapen(best *candidate) {
-	if x.openTrials > 0 || best.isCheapened || best.failed < cheapenAfter || x.takesAtMost(best, instantFailure) {
+	isReady := x.openTrials == 0 && best.failed >= cheapenAfter
+	if !isReady || best.isCheapened || x.takesAtMost(best, instantFailure) {
 		return
 	}
 	best.isCheapened = true
@@ -226,7 +235,7 @@ func (x *tuner) count(c *candidate, t *Trial) {
 			c.firstFailures = append(c.firstFailures, t)
 		}
 		x.pursue(c, t)
-	case t.Result.Internal != "" || t.gaveUp(checksOf(x.failure)) != "" || t.Result.Violated() && t.Result.Outcome != x.failure.Outcome:
+	case x.isStray(t):
 		c.stray++
 	case t.Result.Violated():
 		// One bug often has several symptoms, and the stored one may be the rarest.
@@ -240,6 +249,13 @@ func (x *tuner) count(c *candidate, t *Trial) {
 			x.pursue(c, t)
 		}
 	}
+}
+
+// isStray reports whether a run has no verdict on the failure, or a violation of another kind.
+func (x *tuner) isStray(t *Trial) bool {
+	hasNoVerdict := t.Result.Internal != "" || t.gaveUp(checksOf(x.failure)) != ""
+	isOtherKind := t.Result.Violated() && t.Result.Outcome != x.failure.Outcome
+	return hasNoVerdict || isOtherKind
 }
 
 // pursue lets a candidate join the others after a violation, and schedules the runs that follow from it.
@@ -324,8 +340,8 @@ func (x *tuner) estimate(c *candidate, own, all int, deviations float64) float64
 		rate *= fallbackWeight
 	}
 	// Of two equal candidates, that with fewer faults is easier to read.
-	size := 1 + float64(len(c.example.Result.Faults))/50
-	return rate / cost / size * float64(c.failed+1) / float64(c.failed+1+4*c.stray)
+	size := 1 + float64(len(c.example.Result.Faults))/halvingFaults
+	return rate / cost / size * float64(c.failed+1) / float64(c.failed+1+strayWeight*c.stray)
 }
 
 // draw returns a candidate such that its share of the time, and not of the runs, is the probability that
@@ -362,13 +378,18 @@ func (x *tuner) best() *candidate {
 // the whole budget, unless nearly all its runs fail. Its cheaper forms and its rivals have their runs first.
 func (x *tuner) isDone() bool {
 	c := x.best()
-	if !x.takesAtMost(c, instantFailure) && (!c.isCheapened || x.openTrials > 0 || x.rival(c) != nil) {
+	awaitsCheaperForms := !c.isCheapened || x.openTrials > 0
+	if !x.takesAtMost(c, instantFailure) && (awaitsCheaperForms || x.rival(c) != nil) {
 		return false
 	}
 	if c.runs >= goodRuns && float64(c.failed) >= goodRate*float64(c.runs) {
 		return true
 	}
-	return x.takesAtMost(c, quickFailure) && (c.failed >= settledFailures || c.failed >= trustedFailures && x.elapsed() >= usualTuning)
+	if !x.takesAtMost(c, quickFailure) {
+		return false
+	}
+	// After the usual time, a rougher estimate of the rate is worth more than further runs.
+	return c.failed >= settledFailures || c.failed >= trustedFailures && x.elapsed() >= usualTuning
 }
 
 // takesAtMost reports whether a candidate has so far needed at most the given time for each failure.

@@ -58,7 +58,8 @@ func newFuture(q run.Request, r *run.Result, timeOf func(event uint64) sim.Time)
 		if v.Exit() == r.Exit && r.Exit != run.ExitOK {
 			f.Reason = cmp.Or(f.Reason, v.Check+": "+output.OneLine(v.Summary))
 		}
-		if v.Verdict == run.WordViolation && v.Event > 0 && !v.Unlocated && (f.Fails == nil || timeOf(v.Event) < *f.Fails) {
+		isLocatedViolation := v.Verdict == run.WordViolation && v.Event > 0 && !v.Unlocated
+		if isLocatedViolation && (f.Fails == nil || timeOf(v.Event) < *f.Fails) {
 			f.Fails = new(timeOf(v.Event))
 		}
 	}

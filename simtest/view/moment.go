@@ -27,8 +27,12 @@ type filter struct {
 	Routine bool   `json:"routine"` // includes timers and pings
 }
 
+// accepts reports whether the page lists an entry that concerns the given machines.
 func (f filter) accepts(routine bool, machines ...string) bool {
-	return (f.Routine || !routine) && (f.Machine == "" || slices.Contains(machines, f.Machine))
+	if routine && !f.Routine {
+		return false
+	}
+	return f.Machine == "" || slices.Contains(machines, f.Machine)
 }
 
 // momentQuery names a moment by an event, or else by a time.
@@ -168,7 +172,8 @@ func (rec *recording) operationsAt(at sim.Time, f filter) (listed []operation) {
 	for i := len(ops) - 1; i >= 0 && len(listed) < 2*listLength; i-- {
 		op := &ops[i]
 		waiting := op.Return > int64(at) && op.Return != history.Never
-		if op.Call <= int64(at) && (len(listed) < listLength || waiting) && f.accepts(false, op.Client, op.Gateway) {
+		hasRoom := len(listed) < listLength || waiting // a waiting operation may explain a stall, however old it is
+		if op.Call <= int64(at) && hasRoom && f.accepts(false, op.Client, op.Gateway) {
 			listed = append(listed, rec.operation(op))
 		}
 	}

@@ -144,7 +144,11 @@ func (x *recorder) addLine(_ sim.Time, who, line string) {
 	}
 	x.lines = append(x.lines, entry)
 	x.lineTexts.add(line)
-	x.needsFrame = x.needsFrame || who == worldMachine || strings.HasPrefix(line, "starts: ") || strings.HasPrefix(line, "dies: ")
+	// Faults, starts and crashes change the picture of the cluster, so they do not wait for a periodic frame.
+	startsOrDies := strings.HasPrefix(line, "starts: ") || strings.HasPrefix(line, "dies: ")
+	if who == worldMachine || startsOrDies {
+		x.needsFrame = true
+	}
 }
 
 // afterEvent moves the last event into the recording, and reports whether that is full.

@@ -142,7 +142,10 @@ func (pool *replayPool) take(event uint64) *replay {
 	defer pool.mu.Unlock()
 	best := -1
 	for i, p := range pool.paused {
-		if p != nil && p.event <= event && (best < 0 || p.event >= pool.paused[best].event) {
+		if p == nil || p.event > event { // a replay cannot go back
+			continue
+		}
+		if best < 0 || p.event >= pool.paused[best].event {
 			best = i
 		}
 	}

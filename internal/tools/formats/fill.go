@@ -39,7 +39,9 @@ func (f *filler) omits(t reflect.Type) bool {
 		t = t.Elem()
 	}
 	first := slices.Index(f.parents, t)
-	return f.empty && len(f.parents) > 0 || first >= 0 && slices.Contains(f.parents[first+1:], t)
+	isNestedAlready := first >= 0 && slices.Contains(f.parents[first+1:], t)
+	isFieldOfEmptySample := f.empty && len(f.parents) > 0
+	return isNestedAlready || isFieldOfEmptySample
 }
 
 // Skip declares fields of a struct type, such as "rpc.frame", that are not encoded and stay zero.
@@ -57,7 +59,10 @@ func (s *Suite) encodes(t reflect.Type, f reflect.StructField) bool {
 	if only, ok := s.only[t.String()]; ok {
 		return slices.Contains(only, f.Name)
 	}
-	return !slices.Contains(s.skipped, t.String()+"."+f.Name) && (!s.ExportedOnly || f.IsExported() || f.Anonymous)
+	if slices.Contains(s.skipped, t.String()+"."+f.Name) {
+		return false
+	}
+	return !s.ExportedOnly || f.IsExported() || f.Anonymous
 }
 
 // Adjust registers a function that is called on every T after it is filled, at any depth. Fields of

@@ -99,7 +99,8 @@ func (l *Lab) measureGenerated(s *Score) error {
 // killsGenerated reports whether a run kills an automatic mutant. Unlike a mutant that removes a
 // rule, it may also crash or hang the simulator.
 func (l *Lab) killsGenerated(o Outcome) (bool, error) {
-	if !o.Executed || !o.Caught() && o.Exit != exitInternal && o.Exit != exitTimeout {
+	failed := o.Caught() || o.Exit == exitInternal || o.Exit == exitTimeout
+	if !o.Executed || !failed {
 		return false, nil
 	}
 	plain, err := l.baseline.Run(o.Trial)

@@ -87,12 +87,16 @@ func (l *Lab) unscored(mutants []Mutant) []Mutant {
 // on more than the command.
 func hashSource(w io.Writer, root string) error {
 	return filepath.WalkDir(root, func(name string, d fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
-		case d.IsDir() && name != root && (strings.HasPrefix(d.Name(), ".") || d.Name() == "simulate-out" || d.Name() == "rapid"):
+		}
+		// Git, runs and tests write into these folders, which would give each measurement another hash.
+		isOutput := strings.HasPrefix(d.Name(), ".") || d.Name() == "simulate-out" || d.Name() == "rapid"
+		isSource := filepath.Ext(name) == ".go" || strings.Contains(filepath.ToSlash(name), "/testdata/")
+		switch {
+		case d.IsDir() && name != root && isOutput:
 			return fs.SkipDir
-		case !d.Type().IsRegular() || filepath.Ext(name) != ".go" && !strings.Contains(filepath.ToSlash(name), "/testdata/"):
+		case !d.Type().IsRegular() || !isSource:
 			return nil
 		}
 		text, err := os.ReadFile(name)

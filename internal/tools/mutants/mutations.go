@@ -43,7 +43,9 @@ type mutator struct {
 func mutationsOf(text string, file *ast.File, info *types.Info) []mutation {
 	m := &mutator{text: text, file: file, info: info}
 	for _, decl := range file.Decls {
-		if f, ok := decl.(*ast.FuncDecl); ok && f.Body != nil && !isIgnoredFunction(f.Name.Name) && !recovers(f) {
+		f, ok := decl.(*ast.FuncDecl)
+		hasBody := ok && f.Body != nil
+		if hasBody && !isIgnoredFunction(f.Name.Name) && !recovers(f) {
 			m.function = f.Name.Name
 			if f.Recv != nil {
 				m.function = strings.TrimPrefix(m.source(f.Recv.List[0].Type), "*") + "." + m.function

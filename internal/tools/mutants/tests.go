@@ -26,7 +26,8 @@ func (r TestRun) String() string { return fmt.Sprintf("go test %s -run %s", r.Pa
 // parseTestRun reads "./db/sql/row -run TestX".
 func parseTestRun(s string) (TestRun, error) {
 	f := strings.Fields(s)
-	if len(f) != 3 || f[1] != "-run" || !strings.HasPrefix(f[0], "./") || !filepath.IsLocal(f[0]) {
+	hasRunFlag := len(f) == 3 && f[1] == "-run"
+	if !hasRunFlag || !strings.HasPrefix(f[0], "./") || !filepath.IsLocal(f[0]) {
 		return TestRun{}, fmt.Errorf("tests are named as in \"./db/sql/row -run TestKeys\", not %q", s)
 	}
 	if _, err := regexp.Compile(f[2]); err != nil {
@@ -122,7 +123,8 @@ func excerpt(out string) string {
 	var lines []string
 	for line := range strings.Lines(before) {
 		text := strings.TrimSpace(line)
-		if text != "" && text != "FAIL" && !strings.HasPrefix(text, "=== ") && !strings.HasPrefix(text, "--- ") {
+		isFromRunner := text == "FAIL" || strings.HasPrefix(text, "=== ") || strings.HasPrefix(text, "--- ")
+		if text != "" && !isFromRunner {
 			lines = append(lines, fmt.Sprintf("    %.*s", maxWidth, text))
 		}
 	}

@@ -177,7 +177,8 @@ func (t *Trail) AtProbe(f nemesis.Fault, start time.Duration, rng *rand.Rand) ne
 // CanVary reports whether a fault may hit other nodes, or more often. The checks assume that enough
 // replicas survive, clocks keep their bounds and connections outlast a dial. Only the original plan ensures that.
 func CanVary(f nemesis.Fault) bool {
-	return !f.Kind.LosesData() && f.Kind != nemesis.Reset && f.Kind.Family() != nemesis.Clock && f.Kind.Family() != nemesis.Membership
+	removesReplicas := f.Kind.LosesData() || f.Kind.Family() == nemesis.Membership
+	return !removesReplicas && f.Kind.Family() != nemesis.Clock && f.Kind != nemesis.Reset
 }
 
 func validOr(aimed, original nemesis.Fault) nemesis.Fault {

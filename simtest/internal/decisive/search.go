@@ -87,8 +87,12 @@ func (s *Search) Curve() []report.CurvePoint {
 // findEnd returns the blamed event if all futures after it fail. Otherwise it returns the first
 // point from which they do: a check can blame a write that is lost later, or no event at all.
 func (s *Search) findEnd() uint64 {
-	if s.WrongAt > 0 && (s.Exact || certain(s.at(s.WrongAt+1)) || s.Incomplete) {
-		return s.WrongAt
+	if s.WrongAt > 0 {
+		isConfirmed := s.Exact || certain(s.at(s.WrongAt+1))
+		// An incomplete search has no forks left to find a better end.
+		if isConfirmed || s.Incomplete {
+			return s.WrongAt
+		}
 	}
 	const steps = 6
 	lo, hi := s.WrongAt+1, s.Last

@@ -65,7 +65,9 @@ func guarded(next http.Handler) http.Handler {
 			host = r.Host
 		}
 		origin := r.Header.Get("Origin")
-		if host != "127.0.0.1" && host != "localhost" || origin != "" && origin != "http://"+r.Host {
+		isForeignHost := host != "127.0.0.1" && host != "localhost"
+		isCrossOrigin := origin != "" && origin != "http://"+r.Host // programs send no origin
+		if isForeignHost || isCrossOrigin {
 			http.Error(w, "this address serves local programs and its own page only", http.StatusForbidden)
 			return
 		}

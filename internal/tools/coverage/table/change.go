@@ -78,8 +78,9 @@ func (f *Function) blockOf(i int) *Block {
 		return f.Blocks[next-1]
 	}
 	// Go's blocks leave out signatures, else and the heads of cases, which count for what follows.
-	isHead := next == 0 && f.Body > 0 || f.tokens[i].kind == token.ELSE ||
-		next > 0 && slices.ContainsFunc(f.tokens[f.Blocks[next-1].End:i+1], startsClause)
+	inSignature := next == 0 && f.Body > 0
+	inCaseHead := next > 0 && slices.ContainsFunc(f.tokens[f.Blocks[next-1].End:i+1], startsClause)
+	isHead := inSignature || inCaseHead || f.tokens[i].kind == token.ELSE
 	if isHead && next < len(f.Blocks) {
 		return f.Blocks[next]
 	}

@@ -51,7 +51,11 @@ func Run(dir, counters string, args ...string) (Result, error) {
 	cmd.Env = append(os.Environ(), "GOCOVERDIR="+counters)
 	err := cmd.Run()
 	state := cmd.ProcessState
-	if code := state.ExitCode(); code < 0 || code == 2 || code == 1 && stdout.Len() == 0 {
+	code := state.ExitCode()
+	// A failing verdict is a result. A signal, or the code 2 of a usage error or a panic, is not.
+	brokeDown := code < 0 || code == 2
+	failedSilently := code == 1 && stdout.Len() == 0
+	if brokeDown || failedSilently {
 		return Result{}, fmt.Errorf("%s: %w\n%s", cmd, err, bytes.TrimSpace(stderr.Bytes()))
 	}
 	return Result{state.ExitCode(), stdout.Bytes(), stderr.Bytes(), state.UserTime() + state.SystemTime()}, nil

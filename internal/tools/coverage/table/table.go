@@ -119,8 +119,8 @@ func (t *Table) Scenarios(b *Block) (names []string) {
 
 // InDatabase reports whether a file is Go code of the database, and no test.
 func InDatabase(file string) bool {
-	return strings.HasPrefix(file, "db/") && strings.HasSuffix(file, ".go") &&
-		!strings.HasSuffix(file, "_test.go") && !strings.Contains(file, "/testdata/")
+	isTest := strings.HasSuffix(file, "_test.go") || strings.Contains(file, "/testdata/")
+	return strings.HasPrefix(file, "db/") && strings.HasSuffix(file, ".go") && !isTest
 }
 
 // Functions returns the database's functions that have blocks, ordered by file and line.
