@@ -82,7 +82,7 @@ func TestPlan(t *testing.T) {
 	} {
 		p, bar := newPlan(m, []string{file}, false), []string{"|"}
 		got := strings.Join(slices.Concat(p.packages(full), bar, p.packages(short), bar, p.packages(leftOut)), " ")
-		got = strings.NewReplacer("./", "", "internal/", "").Replace(got)
+		got = strings.NewReplacer("./", "", "internal/tools/", "", "internal/", "").Replace(got)
 		if got != want {
 			t.Errorf("%s: got %q, want %q", file, got, want)
 		}
