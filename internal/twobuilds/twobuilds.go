@@ -30,11 +30,11 @@ const (
 const linkSource = `package cluster
 
 import (
-	"simulacrum/cluster/internal/oldbuild"
-	"simulacrum/` + copyDir + `/adapter"
+	"%[1]s/cluster/internal/oldbuild"
+	"%[1]s/` + copyDir + `/adapter"
 )
 
-func linkedBuild() *oldbuild.Build { return adapter.Build(%q) }
+func linkedBuild() *oldbuild.Build { return adapter.Build(%[2]q) }
 `
 
 // Commit is a commit in a checkout of this module.
@@ -84,9 +84,15 @@ func (c Commit) cache() (string, error) {
 // Overlay returns the replacements of an overlay that adds the commit to the module at root, which is
 // the checkout or a copy of it.
 func (c Commit) Overlay(root string) (map[string]string, error) {
-	files := map[string][]byte{linkFile: fmt.Appendf(nil, linkSource, c.Hash)}
+	old, current, err := c.modulePaths()
+	if err != nil {
+		return nil, err
+	}
+	files := map[string][]byte{linkFile: fmt.Appendf(nil, linkSource, current, c.Hash)}
 	cache, err := c.cache()
-	if err := errors.Join(err, c.copyDatabase(files), c.copyAdapter(files)); err != nil {
+	databaseErr := c.copyDatabase(files, newImportRewriter(old, current))
+	adapterErr := c.copyAdapter(files, newImportRewriter(current, current))
+	if err := errors.Join(err, databaseErr, adapterErr); err != nil {
 		return nil, err
 	}
 	replace := map[string]string{}
@@ -100,15 +106,50 @@ func (c Commit) Overlay(root string) (map[string]string, error) {
 	return replace, nil
 }
 
-// importOfDatabase matches an import of a package of db, or of its forced paths, in a formatted file.
-var importOfDatabase = regexp.MustCompile(`(?m)^((?:\t|import )(?:[\w.]+ )?"simulacrum/)(?:cluster/internal/)?((?:db/[\w/]+|forced)"(?: +//.*)?\r?)$`)
+var moduleDirective = regexp.MustCompile(`(?m)^module\s+(\S+)`)
 
-func rewriteImports(source []byte) []byte {
-	return importOfDatabase.ReplaceAll(source, []byte("${1}"+copyDir+"/${2}"))
+// modulePaths returns the module's path in the commit and in the working tree. They differ if make
+// rename has run since the commit.
+func (c Commit) modulePaths() (old, current string, err error) {
+	oldFile, oldErr := git(c.Root, "show", c.Hash+":go.mod")
+	currentFile, currentErr := os.ReadFile(filepath.Join(c.Root, "go.mod"))
+	if err := errors.Join(oldErr, currentErr); err != nil {
+		return "", "", err
+	}
+	oldMatch, currentMatch := moduleDirective.FindSubmatch(oldFile), moduleDirective.FindSubmatch(currentFile)
+	if oldMatch == nil || currentMatch == nil {
+		return "", "", fmt.Errorf("go.mod has no module directive in %s or in commit %.8s", c.Root, c.Hash)
+	}
+	return string(oldMatch[1]), string(currentMatch[1]), nil
+}
+
+// importRewriter adapts the imports of a formatted file to its place below copyDir.
+type importRewriter struct {
+	ownImport *regexp.Regexp // captures the text before the module's path, the package, and the rest
+	module    string
+}
+
+// newImportRewriter returns a rewriter for files of the module path from that join the module to.
+func newImportRewriter(from, to string) importRewriter {
+	pattern := `(?m)^((?:\t|import )(?:[\w.]+ )?")` + regexp.QuoteMeta(from) + `/([\w/]+)("(?: +//.*)?\r?)$`
+	return importRewriter{regexp.MustCompile(pattern), to}
+}
+
+// rewrite points imports of db and of its forced paths to their copies, and the module's other
+// imports to the working tree.
+func (r importRewriter) rewrite(source []byte) []byte {
+	return r.ownImport.ReplaceAllFunc(source, func(line []byte) []byte {
+		parts := r.ownImport.FindSubmatch(line)
+		pkg := string(parts[2])
+		if pkg == forcedDir || strings.HasPrefix(pkg, "db/") {
+			pkg = path.Join(copyDir, strings.TrimPrefix(pkg, "cluster/internal/"))
+		}
+		return fmt.Appendf(nil, "%s%s/%s%s", parts[1], r.module, pkg, parts[3])
+	})
 }
 
 // copyDatabase adds the commit's db and its forced paths to files, without their tests.
-func (c Commit) copyDatabase(files map[string][]byte) error {
+func (c Commit) copyDatabase(files map[string][]byte, imports importRewriter) error {
 	args := []string{"archive", c.Hash, "db", ":!*_test.go", ":!*/testdata/*"}
 	if c.has(forcedDir) {
 		args = append(args, forcedDir)
@@ -132,7 +173,7 @@ func (c Commit) copyDatabase(files map[string][]byte) error {
 			return err
 		}
 		if path.Ext(header.Name) == ".go" {
-			content = rewriteImports(content)
+			content = imports.rewrite(content)
 		}
 		// The adapter could not import a copy below a second folder named internal.
 		files[path.Join(copyDir, strings.TrimPrefix(header.Name, "cluster/internal/"))] = content
@@ -140,7 +181,7 @@ func (c Commit) copyDatabase(files map[string][]byte) error {
 }
 
 // copyAdapter adds those files of the adapter that fit the commit.
-func (c Commit) copyAdapter(files map[string][]byte) error {
+func (c Commit) copyAdapter(files map[string][]byte, imports importRewriter) error {
 	fits := "//go:build version1"
 	if c.has("db/version") {
 		fits = "//go:build !version1"
@@ -158,7 +199,7 @@ func (c Commit) copyAdapter(files map[string][]byte) error {
 		content = bytes.TrimPrefix(content, []byte(fits))
 		content = bytes.TrimPrefix(content, []byte(fitsPaths))
 		if !bytes.HasPrefix(content, []byte("//go:build")) {
-			files[path.Join(copyDir, "adapter", e.Name())] = rewriteImports(content)
+			files[path.Join(copyDir, "adapter", e.Name())] = imports.rewrite(content)
 		}
 	}
 	return err

@@ -44,9 +44,9 @@ func TestFindExplainsWhatIsMissing(t *testing.T) {
 func TestOverlayHasTheCommitAndTheAdapterThatFitsIt(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	root := t.TempDir()
-	const source = "import (\n\tk \"simulacrum/db/keys\"\n\t\"simulacrum/sim/env\"\n)\n\nconst text = \"simulacrum/db/kv\"\n"
+	const source = "import (\n\tk \"first/db/keys\"\n\t\"first/sim/env\"\n)\n\nconst text = \"first/db/kv\"\n"
 	commit(t, root, map[string]string{
-		linkFile: "", "internal/node/node.go": "", "db/kv/kv.go": source, "db/kv/kv_test.go": "",
+		"go.mod": "module first\n", linkFile: "", "internal/node/node.go": "", "db/kv/kv.go": source, "db/kv/kv_test.go": "",
 		adapterDir + "/version1.go": "//go:build version1\n", adapterDir + "/versioned.go": "//go:build !version1\n",
 	})
 	commit(t, root, map[string]string{"db/version/version.go": "", "db/kv/kv.go": "changed"})
@@ -69,16 +69,47 @@ func TestOverlayHasTheCommitAndTheAdapterThatFitsIt(t *testing.T) {
 	}
 }
 
+func TestOverlayOfACommitWithAnotherModulePath(t *testing.T) {
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	root := t.TempDir()
+	commit(t, root, map[string]string{
+		"go.mod": "module first\n", linkFile: "", "internal/node/node.go": "",
+		"db/kv/kv.go": "import (\n\t\"first/db/keys\"\n\t\"first/sim/env\"\n)\n",
+	})
+	commit(t, root, map[string]string{
+		"go.mod":                   "module example.test/second\n",
+		adapterDir + "/adapter.go": "import \"example.test/second/db/kv\"\n",
+	})
+	c, err := Find(root, "HEAD~")
+	if err != nil {
+		t.Fatal(err)
+	}
+	replace, err := c.Overlay(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const copied = "example.test/second/" + copyDir
+	for file, want := range map[string]string{
+		copyDir + "/db/kv/kv.go":        "\t\"" + copied + "/db/keys\"\n\t\"example.test/second/sim/env\"\n",
+		copyDir + "/adapter/adapter.go": copied + "/db/kv",
+		linkFile:                        copied + "/adapter",
+	} {
+		if got, _ := os.ReadFile(replace[filepath.Join(root, file)]); !strings.Contains(string(got), want) {
+			t.Errorf("%s is %q, want %q in it", file, got, want)
+		}
+	}
+}
+
 func TestOverlayHasTheForcedPathsOfTheCommit(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	root := t.TempDir()
 	commit(t, root, map[string]string{
-		linkFile: "", "internal/node/node.go": "", "db/kv/kv.go": "",
+		"go.mod": "module first\n", linkFile: "", "internal/node/node.go": "", "db/kv/kv.go": "",
 		adapterDir + "/inlinepaths.go": "//go:build inlinepaths\n",
-		adapterDir + "/forced.go":      "//go:build !inlinepaths\nimport \"simulacrum/" + forcedDir + "\"\n",
+		adapterDir + "/forced.go":      "//go:build !inlinepaths\nimport \"first/" + forcedDir + "\"\n",
 	})
-	commit(t, root, map[string]string{forcedDir + "/raft.go": "import \"simulacrum/db/kv\"\n"})
-	const copied = "import \"simulacrum/" + copyDir
+	commit(t, root, map[string]string{forcedDir + "/raft.go": "import \"first/db/kv\"\n"})
+	const copied = "import \"first/" + copyDir
 	for name, want := range map[string]map[string]string{
 		"HEAD~": {"adapter/inlinepaths.go": "\n"},
 		"HEAD":  {"adapter/forced.go": "\n" + copied + "/forced\"\n", "forced/raft.go": copied + "/db/kv\"\n"},
