@@ -3,7 +3,7 @@
 BASE ?= HEAD
 SEEDS ?= 1-3
 
-.PHONY: help install quick short test soak fmt vet sweep mutants ci nightly
+.PHONY: help install quick short test soak fmt vet sweep mutants rename ci nightly
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-8s %s\n", $$1, $$2 }' Makefile
@@ -35,6 +35,9 @@ sweep: ## run all scenarios (SEEDS=1-3)
 
 mutants: ## check that the database's mutants still apply and compile
 	for dir in patches bugs upgrades; do go run ./internal/tools/mutants -dir internal/tools/mutants/$$dir -check || exit; done
+
+rename: ## change the module's path (MODULE=HOST/PATH)
+	@go run ./internal/tools/rename -- "$$MODULE"
 
 ci: ## run all checks that a commit must pass; installs missing programs
 	.ci/run

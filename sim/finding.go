@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"runtime/debug"
 	"strings"
+
+	"simulacrum/internal/modpath"
 )
 
 // Finding is a panic in simulated code, or the kernel's own complaint.
@@ -32,10 +34,11 @@ func (f *Finding) InDatabase() bool {
 		if !after || strings.HasPrefix(l, "\t") || strings.HasPrefix(l, "runtime") {
 			continue
 		}
+		rel, ours := modpath.Cut(l)
 		switch {
-		case strings.HasPrefix(l, "simulacrum/db/"), strings.HasPrefix(l, "go.etcd.io/raft"):
+		case ours && strings.HasPrefix(rel, "db/"), strings.HasPrefix(l, "go.etcd.io/raft"):
 			return true
-		case strings.HasPrefix(l, "simulacrum/"):
+		case ours:
 			return false
 		}
 	}
@@ -65,7 +68,7 @@ func (f *Finding) Frames() []string {
 		if !after || i+1 == len(lines) || strings.HasPrefix(l, "\t") || strings.HasPrefix(l, "runtime.") || !strings.HasPrefix(lines[i+1], "\t") {
 			continue
 		}
-		if strings.HasPrefix(l, "simulacrum/sim.(*Sim).execute") || strings.HasPrefix(l, "simulacrum/sim.(*Sim).runTask") {
+		if strings.HasPrefix(l, modpath.Path+"/sim.(*Sim).execute") || strings.HasPrefix(l, modpath.Path+"/sim.(*Sim).runTask") {
 			break
 		}
 		if len(out) == maxFrames {
@@ -82,7 +85,7 @@ func frame(call, file string) string {
 	if i := strings.LastIndexByte(call, '('); i > 0 && strings.HasSuffix(call, ")") {
 		call = call[:i]
 	}
-	call = strings.TrimPrefix(call, "simulacrum/")
+	call, _ = modpath.Cut(call)
 	file, _, _ = strings.Cut(strings.TrimSpace(file), " +0x")
 	if i := strings.LastIndexByte(file, '/'); i >= 0 {
 		file = file[i+1:]

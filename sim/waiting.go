@@ -5,6 +5,8 @@ import (
 	"path"
 	"runtime"
 	"strings"
+
+	"simulacrum/internal/modpath"
 )
 
 // WaitingTask describes a task that is parked.
@@ -49,10 +51,20 @@ func (t *Task) sampleStack() {
 	for more := true; more; {
 		var f runtime.Frame
 		f, more = frames.Next()
-		pkg, _, _ := strings.Cut(f.Function, ".")
-		if pkg != "runtime" && pkg != "iter" && pkg != "simulacrum/sim/env" && pkg != "simulacrum/sim" {
+		if !isSchedulerFrame(f.Function) {
 			*t.sample = append(*t.sample, fmt.Sprintf("%s %s:%d", path.Base(f.Function), path.Base(f.File), f.Line))
 		}
 	}
 	t.sample = nil
+}
+
+// isSchedulerFrame reports whether a function belongs to the kernel or to the coroutines below it.
+func isSchedulerFrame(function string) bool {
+	// The module's path is removed first, because a host name contains dots.
+	rel, ours := modpath.Cut(function)
+	pkg, _, _ := strings.Cut(rel, ".")
+	if ours {
+		return pkg == "sim" || pkg == "sim/env"
+	}
+	return pkg == "runtime" || pkg == "iter"
 }

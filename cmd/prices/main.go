@@ -53,6 +53,7 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/internal/cputime"
 	"simulacrum/internal/hostspeed"
+	"simulacrum/internal/modpath"
 	_ "simulacrum/internal/roomy"
 	"simulacrum/scenarios"
 	"simulacrum/sim/env"
@@ -167,7 +168,7 @@ func (t *totals) measure(text string) error {
 func (t *totals) account(sample *profile.Sample) *time.Duration {
 	for _, location := range sample.Location {
 		for _, line := range location.Line {
-			name := strings.TrimPrefix(line.Function.Name, "simulacrum/")
+			name, _ := modpath.Cut(line.Function.Name)
 			if hasPrefixIn(name, notCounted) {
 				return &t.uncounted
 			}

@@ -5,6 +5,7 @@ import (
 	"runtime/debug"
 	"strings"
 
+	"simulacrum/internal/modpath"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 )
@@ -19,7 +20,7 @@ func version(c *output.Console, _ []string) int {
 	}
 	module := &info.Main
 	for _, m := range info.Deps { // built in another module
-		if m.Path == "simulacrum" {
+		if m.Path == modpath.Path {
 			module = m
 		}
 	}

@@ -15,10 +15,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-)
 
-// Module is the module path of this house.
-const Module = "simulacrum"
+	"simulacrum/internal/modpath"
+)
 
 // Package is one package of the module.
 type Package struct {
@@ -36,10 +35,11 @@ func (p *Package) Rel() string { return Rel(p.Path) }
 // Rel strips the module from an import path. A path outside the module is
 // returned unchanged.
 func Rel(path string) string {
-	if path == Module {
+	if path == modpath.Path {
 		return ""
 	}
-	return strings.TrimPrefix(path, Module+"/")
+	rel, _ := modpath.Cut(path)
+	return rel
 }
 
 // In reports whether the module-relative path is the room or lies inside it.

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"simulacrum/checker"
+	"simulacrum/internal/modpath"
 	"simulacrum/sim"
 )
 
@@ -42,7 +43,7 @@ const libraries = `archive bufio bytes cmp compress container context crypto dat
 	github.com/tetratelabs/wazero github.com/tidwall/btree golang.org/x`
 
 // systemsInModule are the packages of this module that are tested and not part of the simulator.
-const systemsInModule = "simulacrum/db simulacrum/examples"
+const systemsInModule = "db examples"
 
 // raisedBySimulator reports whether the innermost frame of a panic that is not a library's belongs
 // to the simulator. If a panic was recovered and raised again, the first one counts.
@@ -54,8 +55,11 @@ func raisedBySimulator(stack string) bool {
 	lines := strings.Split(stack[at+1:], "\n")
 	for i := 2; i+1 < len(lines); i += 2 { // a function, then its file
 		function, file := lines[i], lines[i+1]
+		if rel, ours := modpath.Cut(function); ours {
+			return !inPackages(rel, systemsInModule) && !strings.Contains(file, "_test.go:")
+		}
 		if !inPackages(function, libraries) {
-			return inPackages(function, "simulacrum") && !inPackages(function, systemsInModule) && !strings.Contains(file, "_test.go:")
+			return false
 		}
 	}
 	return true

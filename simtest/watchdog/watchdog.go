@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"simulacrum/internal/cputime"
+	"simulacrum/internal/modpath"
 	"simulacrum/sim"
 )
 
@@ -115,7 +116,7 @@ func runningStack(s *sim.Sim) string {
 	for stack := range strings.SplitSeq(string(dump), "\n\n") {
 		header, _, _ := strings.Cut(stack, "\n")
 		ours := strings.Contains(stack, task) || strings.Contains(stack, callback)
-		if ours && !strings.Contains(header, "[coroutine") && !strings.Contains(stack, "simulacrum/sim/guest") {
+		if ours && !strings.Contains(header, "[coroutine") && !strings.Contains(stack, modpath.Path+"/sim/guest") {
 			return stack
 		}
 	}

@@ -16,6 +16,8 @@ import (
 
 	"golang.org/x/exp/apidiff"
 	"golang.org/x/tools/go/packages"
+
+	"simulacrum/internal/modpath"
 )
 
 func main() {
@@ -47,7 +49,7 @@ type module map[string]*types.Package
 
 // relative returns an import path in the form that apidiff prints.
 func relative(path string) string {
-	if rest, ok := strings.CutPrefix(path, "simulacrum/"); ok {
+	if rest, ok := modpath.Cut(path); ok {
 		return "./" + rest
 	}
 	return path
@@ -89,7 +91,7 @@ func parseDeclarations(fset *token.FileSet, name string, source []byte) (*ast.Fi
 
 // public returns the packages that other modules can import.
 func (m module) public() *apidiff.Module {
-	public := &apidiff.Module{Path: "simulacrum"}
+	public := &apidiff.Module{Path: modpath.Path}
 	for _, path := range slices.Sorted(maps.Keys(m)) {
 		if !slices.Contains(strings.Split(path, "/"), "internal") {
 			public.Packages = append(public.Packages, m[path])

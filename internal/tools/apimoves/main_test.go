@@ -7,6 +7,8 @@ import (
 	"go/types"
 	"strings"
 	"testing"
+
+	"simulacrum/internal/modpath"
 )
 
 // Import implements types.Importer.
@@ -17,7 +19,7 @@ func (m module) add(t *testing.T, name, source string) module {
 	fset := token.NewFileSet()
 	file, err := parser.ParseFile(fset, name+".go", "package "+name+"\n"+source, 0)
 	if err == nil {
-		m["./"+name], err = (&types.Config{Importer: m}).Check("simulacrum/"+name, fset, []*ast.File{file}, nil)
+		m["./"+name], err = (&types.Config{Importer: m}).Check(modpath.Path+"/"+name, fset, []*ast.File{file}, nil)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -42,7 +44,7 @@ func TestUnexplained(t *testing.T) {
 		{"F(renamed b.T)", "F(renamed *b.T)", "./a.F: type changed"},
 	} {
 		current := module{}.add(t, "b", strings.Replace(declarations, c.from, c.to, 1))
-		current.add(t, "a", strings.Replace(`import "simulacrum/b"; type T = b.T; type I = b.I; func F(renamed b.T) {}`, c.from, c.to, 1))
+		current.add(t, "a", strings.Replace(`import "`+modpath.Path+`/b"; type T = b.T; type I = b.I; func F(renamed b.T) {}`, c.from, c.to, 1))
 		got := unexplained(changes, old, current)
 		if c.want == "" && len(got) > 0 || c.want != "" && (len(got) != 1 || !strings.Contains(got[0], c.want)) {
 			t.Errorf("%q to %q: %q", c.from, c.to, got)

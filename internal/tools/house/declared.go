@@ -9,11 +9,12 @@ import (
 	"sort"
 	"strings"
 
+	"simulacrum/internal/modpath"
 	"simulacrum/internal/source"
 	"simulacrum/sim/env"
 )
 
-const envPath = source.Module + "/sim/env"
+var envPath = modpath.Path + "/sim/env"
 
 // names is what one package says about its probes, or its knobs: where each is
 // used, and which its list function declares.

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"simulacrum/internal/determinism"
+	"simulacrum/internal/modpath"
 	"simulacrum/internal/soak"
 	"simulacrum/internal/source"
 )
@@ -158,7 +159,7 @@ func TestHouse(t *testing.T) {
 
 // Each import rule detects what it forbids, and lets the allowed pass.
 func TestImportRules(t *testing.T) {
-	const ours = source.Module + "/"
+	ours := modpath.Path + "/"
 	for _, c := range []struct {
 		from, imports string
 		allowed       bool

@@ -181,6 +181,7 @@ var libraries = []string{
 	"github.com/tetratelabs/wazero", // runs guests
 	"golang.org/x/tools",
 	"golang.org/x/exp/apidiff", // compares the API with the releases
+	"golang.org/x/mod",         // validates the path for make rename
 	"golang.org/x/sys",
 }
 

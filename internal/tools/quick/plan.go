@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/source"
+	"simulacrum/internal/modpath"
 )
 
 // house is the package whose tests read all sources and documents.
@@ -125,7 +125,7 @@ func (p *plan) addImporters(dir string, l level) {
 		return
 	}
 	p.exported[dir] = l
-	importPath := path.Join(source.Module, dir)
+	importPath := path.Join(modpath.Path, dir)
 	for importer, pkg := range p.module {
 		if slices.Contains(pkg.Imports, importPath) {
 			p.raise(importer, l)

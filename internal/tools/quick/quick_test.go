@@ -10,6 +10,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"simulacrum/internal/modpath"
 	"simulacrum/internal/soak"
 )
 
@@ -28,23 +29,23 @@ func newRepository(t *testing.T) string {
 	}
 	files := fstest.MapFS{}
 	for name, text := range map[string]string{
-		"go.mod":           "module simulacrum\ngo 1.26\n",
+		"go.mod":           "module MODULE\ngo 1.26\n",
 		".gitignore":       "ignored\n",
 		"low/a.go":         "package low\nconst One = 1",
 		"low/a_test.go":    `package low; import "testing"; func TestOne(t *testing.T) { if One != 1 { t.Error("wrong sum") } }`,
-		"glue/a.go":        `package glue; import _ "simulacrum/low"`,
-		"mid/a.go":         "package mid; import (\"embed\"; _ \"simulacrum/glue\")\n//go:embed files/*.toml\nvar F embed.FS",
+		"glue/a.go":        `package glue; import _ "MODULE/low"`,
+		"mid/a.go":         "package mid; import (\"embed\"; _ \"MODULE/glue\")\n//go:embed files/*.toml\nvar F embed.FS",
 		"mid/files/a.toml": "",
 		"mid/a_test.go":    `package mid; import "path"; var _ = path.Join("..", "docs", "mid.md")`,
-		"top/a.go":         `package top; import _ "simulacrum/mid"`,
-		"top/a_test.go":    `package top_test; import _ "simulacrum/helper"; var _ = []string{"../docs/*.md", "../tree", "..", "README.md"}`,
+		"top/a.go":         `package top; import _ "MODULE/mid"`,
+		"top/a_test.go":    `package top_test; import _ "MODULE/helper"; var _ = []string{"../docs/*.md", "../tree", "..", "README.md"}`,
 		"helper/a.go":      `package helper; import _ "testing"`,
 		"helper/a_test.go": `package helper`,
-		"stale/a.go":       `package stale; import _ "simulacrum/deleted"`,
+		"stale/a.go":       `package stale; import _ "MODULE/deleted"`,
 		"tree/leaf/a.go":   `package leaf`,
 		house + "/a.go":    `package house`,
 	} {
-		files[name] = &fstest.MapFile{Data: []byte(text)}
+		files[name] = &fstest.MapFile{Data: []byte(strings.ReplaceAll(text, "MODULE", modpath.Path))}
 	}
 	root := t.TempDir()
 	check(t, os.CopyFS(root, files))

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/internal/modpath"
 	"simulacrum/internal/status"
 	"simulacrum/simtest/run"
 )
@@ -48,7 +49,7 @@ func invokedAs(arg0 string) string {
 		return run.Quote(arg0)
 	}
 	if _, err := os.Stat("cmd/simulate/main.go"); err != nil {
-		return "go run simulacrum/cmd/simulate" // from a module that requires this one
+		return "go run " + modpath.Path + "/cmd/simulate" // from a module that requires this one
 	}
 	return "go run ./cmd/simulate"
 }

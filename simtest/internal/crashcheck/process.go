@@ -11,6 +11,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"simulacrum/internal/modpath"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
@@ -223,10 +224,10 @@ const maxFrames = 3
 func userFrames(stack []string) (frames []string) {
 	skipped := []string{
 		"syscall.", "os.", "internal/", "io.", "io/", "bufio.", "bytes.", "strings.", "fmt.", "encoding/", "compress/", "log.", "sync.", "time.",
-		"testing.", "main.main ", "golang.org/x/sys/", "simulacrum/simtest/crash.",
+		"testing.", "main.main ", "golang.org/x/sys/", modpath.Path + "/simtest/crash.",
 	}
 	for _, frame := range stack {
-		if strings.HasPrefix(frame, "simulacrum/simtest/crash.serve ") || len(frames) == maxFrames { // the test itself calls serve
+		if strings.HasPrefix(frame, modpath.Path+"/simtest/crash.serve ") || len(frames) == maxFrames { // the test itself calls serve
 			break
 		}
 		isSkipped := slices.ContainsFunc(skipped, func(prefix string) bool { return strings.HasPrefix(frame, prefix) })
