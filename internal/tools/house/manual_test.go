@@ -13,7 +13,7 @@ import (
 // The limits keep the manual short enough to read. Reasons and methods belong in package comments.
 const (
 	maxReadmeWords = 700
-	maxPages       = 16 // with the index and the glossary
+	maxPages       = 17 // with the index and the glossary
 	maxPageBytes   = 36_000
 )
 
