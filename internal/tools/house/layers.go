@@ -26,7 +26,7 @@ var folderLayers = [][]part{
 		{"cluster"},
 		{"internal/node"},
 		// These packages serve both the simulated database and a real PostgreSQL.
-		{"internal/app/inject", "internal/app/race", "internal/app/racesearch", "internal/app/sqlscan", "internal/app/txnlog", "scenarios/outside"},
+		{"internal/app/alwaysjudge", "internal/app/inject", "internal/app/race", "internal/app/racesearch", "internal/app/sqlscan", "internal/app/txnlog", "scenarios/outside"},
 	},
 	{{"scenarios"}},
 	// These packages start the database for outside clients.
