@@ -18,7 +18,7 @@ const (
 func init() {
 	define(Partition, definition{
 		name: "partition", family: Network, maxGroups: many, params: "mode", lasting: true, shaped: true,
-		doc:     "groups cannot reach each other; other shapes are majority-ring, bridge, one-way, isolate and partial; held messages arrive after healing, others are dropped",
+		doc:     "groups cannot reach each other; instead of halves, the shape can be majority-ring, bridge, one-way, isolate or partial; messages are dropped, or with mode=hold arrive after healing",
 		example: "halves n1,n2|n3,c1",
 		draw:    (*swarm).recurringPartition, aim: (*swarm).aimPartition, weight: 3,
 		apply: (*Runner).partition, real: true,

@@ -50,7 +50,7 @@ func init() {
 	})
 	define(PowerLoss, definition{
 		name: "power-loss", family: Power, params: "stagger", lasting: true, nodes: true,
-		doc:  "machines lose power at the same instant, and some of their unsynced writes",
+		doc:  "machines lose power at the same instant, and with it some of their unsynced writes",
 		draw: (*swarm).powerLoss, weight: 1, atProbes: true,
 		apply:    (*Runner).cutPower,
 		evidence: eachEndpoint,

@@ -66,7 +66,7 @@ func init() {
 	})
 	define(MoveReplica, definition{
 		name: "move-replica", family: Membership, params: "to", asks: true,
-		doc:  "one replica of each range moves to the named node, or to the next in turn without one",
+		doc:  "one replica of each range moves to the named node, or else to the next node that has none",
 		draw: (*swarm).ranges, drawable: hasRanges, weight: 1, atProbes: true,
 		apply: askRanges(MoveCopy), cost: rangeChange,
 		evidence: eachSelector, feasible: Fault.checkRequest,

@@ -16,11 +16,11 @@ import (
 
 const vetUsage = `usage: simulate vet [PACKAGE...]
 
-Finds what would let the host decide something in code that runs in the simulator: goroutines and channels, wall time
+Finds the sources of nondeterminism in code that runs in the simulator: goroutines and channels, wall time
 and host randomness, loops over maps whose outcome depends on the order, package-level state that changes. Packages are
 those of the go command, such as ./... (default: the one in this folder); their tests are left out.
 
-A line where a rule does not apply says why: //determinism:ok REASON
+To exempt a line, add a comment with the reason: //determinism:ok REASON
 
 exit codes: 0 nothing found, 2 usage, 3 something found
 `

@@ -35,7 +35,7 @@ recorded; afterwards the session replays without the programs, event for event.
   psql postgres://root@127.0.0.1:15430/defaultdb
   simulate fault 'crash region:us-east for 20s'
   simulate -scenario simulate-out/live-1/scenario.toml    # the session again
-  simulate serve -from 42s simulate-out/live-1            # its past, another future
+  simulate serve -from 42s simulate-out/live-1            # replays 42s, then continues
 
 Port 15430 leads to the nearest living node, 15431 to n1, 15432 to n2 and so on; each
 further region has a hundred ports of its own, from 15530 on. Ctrl-C or SIGTERM ends
@@ -48,16 +48,16 @@ func Main(c *output.Console, args []string) int {
 	f := flag.NewFlagSet("simulate serve", flag.ContinueOnError)
 	f.SetOutput(io.Discard)
 	cfg := live.Config{}
-	f.StringVar(&cfg.Scenario, "scenario", "live", "the `scenario` whose cluster it is: a name or a file")
+	f.StringVar(&cfg.Scenario, "scenario", "live", "the `scenario` that describes the cluster: a name or a file")
 	f.Uint64Var(&cfg.Seed, "seed", 1, "the `seed` of the simulation")
 	f.StringVar(&cfg.Dialect, "dialect", "", "the SQL `dialect` of new connections: postgresql or cockroachdb (default: the scenario's)")
 	f.StringVar(&cfg.Isolation, "isolation", "", scenarios.IsolationUsage)
 	f.StringVar(&cfg.RootPassword, "root-password", "", "require passwords from all users, and give root this `password`; it is printed and recorded")
-	pace := f.String("pace", "real", "`pace` of virtual time: real, fast while an answer is awaited, or virtual seconds in a second")
+	pace := f.String("pace", "real", "`pace` of virtual time: real, fast (skips the waits for responses), or virtual seconds per second")
 	listen := f.String("listen", fmt.Sprintf("127.0.0.1:%d", live.FirstPort), "the `address` of the first port, on this machine")
 	out := f.String("out", "simulate-out", "the `folder` for the session's files")
 	var from time.Duration
-	f.Func("from", "begin with the past of an earlier session, up to this `time`; its folder follows", func(s string) error {
+	f.Func("from", "first replay an earlier session up to this `time`; give its folder as the argument", func(s string) error {
 		return flags.Time(&from)(strings.TrimPrefix(s, "T+")) // as times are printed
 	})
 	if err := f.Parse(args); err != nil {
@@ -209,7 +209,7 @@ var usualPage = fmt.Sprintf("http://127.0.0.1:%d", live.FirstPort-30)
 const faultUsage = `usage: simulate fault [-to URL] FAULT
        simulate fault [-to URL] heal
 
-Makes something go wrong in the cluster of a running simulate serve, in the words of a plan
+Injects a fault into the cluster of a running simulate serve. Write it as a line of a plan,
 without its time. simulate -list names the kinds of faults.
 
   simulate fault 'crash region:us-east for 20s'

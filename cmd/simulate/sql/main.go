@@ -43,13 +43,13 @@ exit codes: 0 ok, 1 internal error, 2 usage, 3 a statement, an assertion or a te
 func Main(c *output.Console, args []string) int {
 	f := flag.NewFlagSet("simulate sql", flag.ContinueOnError)
 	f.SetOutput(io.Discard)
-	scenario := f.String("scenario", "calm", "the `scenario` whose cluster it is: a name or a file")
+	scenario := f.String("scenario", "calm", "the `scenario` that describes the cluster: a name or a file")
 	seed := f.Uint64("seed", 1, "the `seed` of the simulation")
 	dialect := f.String("dialect", "", "the SQL `dialect` of the session: postgresql or cockroachdb (default: the scenario's)")
 	isolation := f.String("isolation", "", scenarios.IsolationUsage)
 	text := f.String("e", "", "run this `SQL` and end")
 	test := f.Bool("test", false, "the files are SQL tests: sqllogictest's, or CockroachDB's logic tests")
-	splits := f.Bool("splits", false, "with -test: ranges of tables divide, and are served by other nodes, while the records run")
+	splits := f.Bool("splits", false, "with -test: split and move the ranges of tables while the tests run")
 	nodes := f.Int("nodes", 0, "how many `nodes` the cluster has, in one region; 0: those of the scenario")
 	verbose := f.Bool("v", false, "with -test: show every failure, not the first ones of a file")
 	var at sim.Time
