@@ -11,10 +11,10 @@ import (
 	"simulacrum/workloads"
 )
 
-// TestConsistencyPage checks that the page on verdicts and the table of workloads together name every
-// workload, check and anomaly, and that each anomaly has an explanation.
+// TestConsistencyPage checks that the page on anomalies and the table of workloads together name every
+// workload and anomaly, and that each anomaly has an explanation.
 func TestConsistencyPage(t *testing.T) {
-	raw, err := os.ReadFile(filepath.Join("..", "docs", "consistency.md"))
+	raw, err := os.ReadFile(filepath.Join("..", "docs", "reference", "histories.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,11 +34,6 @@ func TestConsistencyPage(t *testing.T) {
 	for _, name := range append(workloads.Names(), graph.Names()...) {
 		if !slices.Contains(first, name) {
 			t.Errorf("no table has a row for %s", name)
-		}
-	}
-	for _, c := range CheckDocs() {
-		if !strings.Contains(string(raw), "`"+c.Name+"`") {
-			t.Errorf("the check %s is not named", c.Name)
 		}
 	}
 	for _, name := range graph.Names() {

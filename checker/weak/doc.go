@@ -1,6 +1,6 @@
 // Package weak decides the consistency models between read committed and serializability that
 // package graph does not: read atomic, causal consistency, Adya's intermediate levels, the session
-// guarantees and others. docs/consistency.md defines each.
+// guarantees and others. docs/reference/histories.md defines each.
 //
 // The input is a history that satisfies read committed. It satisfies a model if its transactions
 // have a commit order in which no read misses a write that the model makes visible to it. The

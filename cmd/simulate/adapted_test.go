@@ -53,6 +53,13 @@ var adaptations = map[string]adaptation{
 	"exec":      {before: nodeApplication, replace: []string{"1-50", "1-2"}, needs: []string{"npm"}, prints: "ok"},
 	"audit":     {before: nodeApplication, needs: []string{"npm"}, prints: "ok"},
 	"migration": {before: nodeApplication, needs: []string{"npm"}, prints: "ok"},
+	"upstream": { // .ci/drivers runs Django itself
+		before: `psql "$REAL_URL" -c 'CREATE DATABASE shop'
+echo "psql -c 'CREATE TABLE t (k int)' -c 'INSERT INTO t VALUES (1)' || true" >suite.sh`,
+		replace: []string{"postgres://me@localhost/shop", `"$REAL_URL dbname=shop"`, "python manage.py test", "sh suite.sh"},
+		needs:   []string{"psql", "pg_dump"},
+		prints:  "2 runs: ok",
+	},
 	"dump": {
 		before: backgroundServers + `start serve.txt postgres://root@127.0.0.1:15430/ simulate serve -dialect postgresql
 psql "$REAL_URL" -c "CREATE TABLE t (k text PRIMARY KEY); INSERT INTO t VALUES ('restored row')"`,

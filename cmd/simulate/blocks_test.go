@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -131,22 +132,29 @@ type manualPage struct {
 	blocks []block
 }
 
-func manualPages(t *testing.T) []manualPage {
-	files, err := filepath.Glob(filepath.Join(repositoryRoot, "docs/*.md"))
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no pages: %v", err)
-	}
-	pages := []manualPage{{name: "README.md"}}
-	for _, file := range files {
-		pages = append(pages, manualPage{name: "docs/" + filepath.Base(file)})
-	}
-	for i := range pages {
-		p := &pages[i]
-		p.lines = strings.Split(repositoryFile(t, p.name), "\n")
-		p.blocks, err = parseBlocks(p.lines)
-		if err != nil {
-			t.Errorf("%s: %v", p.name, err)
+// manualPageNames returns the paths of the README, the task pages and the reference pages.
+func manualPageNames(t *testing.T) []string {
+	names := []string{"README.md"}
+	for _, pattern := range []string{"docs/*.md", "docs/reference/*.md"} {
+		files, err := fs.Glob(os.DirFS(repositoryRoot), pattern)
+		if err != nil || len(files) == 0 {
+			t.Fatalf("no page matches %s: %v", pattern, err)
 		}
+		names = append(names, files...)
+	}
+	return names
+}
+
+// manualPages reads the pages of manualPageNames, and parses their blocks.
+func manualPages(t *testing.T) []manualPage {
+	var pages []manualPage
+	for _, name := range manualPageNames(t) {
+		lines := strings.Split(repositoryFile(t, name), "\n")
+		blocks, err := parseBlocks(lines)
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+		pages = append(pages, manualPage{name: name, lines: lines, blocks: blocks})
 	}
 	return pages
 }

@@ -96,12 +96,11 @@ func documented(t *testing.T, page string) []string {
 // TestDocumentedCommands checks the flags and paths of each command line in the documentation, in
 // blocks and in the text.
 func TestDocumentedCommands(t *testing.T) {
-	pages, err := filepath.Glob("../../docs/*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	// The page of commands has their synopses, such as "simulate -seed N", which do not parse.
+	names := slices.DeleteFunc(manualPageNames(t), func(name string) bool { return name == commandsPage })
 	read := 0
-	for _, page := range append(pages, "../../README.md", "../../ARCHITECTURE.md", "../../examples/README.md", "../../scenarios/guests/README.md", "../../.github/workflows/ci.yml") {
+	for _, name := range append(names, "ARCHITECTURE.md", "examples/README.md", ".github/workflows/ci.yml") {
+		page := filepath.Join(repositoryRoot, name)
 		lines := documented(t, page)
 		if filepath.Ext(page) == ".yml" {
 			text, _ := os.ReadFile(page)
@@ -294,7 +293,7 @@ var sbatchOptions = map[string]*regexp.Regexp{
 // as many workers as their sweeps have shards.
 func TestSchedulerExamples(t *testing.T) {
 	arrays, parallels := 0, 0
-	for _, line := range documented(t, "../../docs/property-tests.md") {
+	for _, line := range documented(t, "../../docs/sweeps.md") {
 		words := shellWords(line)
 		if len(words) < 2 {
 			continue

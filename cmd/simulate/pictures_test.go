@@ -35,7 +35,7 @@ var pictures = []picture{
 	{"sweep.png", "docs/tutorial.md", "simulate -scenario examples/store/store.toml -seeds 1-6", "index.html", "", 620},
 	{"report.png", "docs/debugging.md", "simulate -seed 1", "default-1/index.html", "", 900},
 	{"spacetime.png", "docs/debugging.md", "simulate -seed 1", "default-1/index.html", "#space-time", 900},
-	{"compare.png", "docs/survival.md", "simulate compare examples/survival/zone.toml examples/survival/region.toml", "compare-zone-region/index.html", "", 900},
+	{"compare.png", "docs/experiments.md", "simulate compare examples/survival/zone.toml examples/survival/region.toml", "compare-zone-region/index.html", "", 900},
 }
 
 // take writes the picture. Its command has run in dir.

@@ -1,4 +1,4 @@
-# A sweep as an Indexed Job, for Kubernetes 1.33 or later: see docs/property-tests.md.
+# A sweep as an Indexed Job, for Kubernetes 1.33 or later: see docs/sweeps.md.
 # There is no rule for exit code 2, because Go's runtime also uses it after a panic.
 apiVersion: batch/v1
 kind: Job

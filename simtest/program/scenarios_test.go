@@ -12,10 +12,10 @@ import (
 	"simulacrum/simtest/run"
 )
 
-// TestPublicScenarios checks that each scenario of a public program loads, and that the folder's README
+// TestPublicScenarios checks that each scenario of a public program loads, and that the manual
 // names it. The programs take too long to build here.
 func TestPublicScenarios(t *testing.T) {
-	page, err := os.ReadFile("../../scenarios/guests/README.md")
+	page, err := os.ReadFile("../../docs/findings.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,14 +28,14 @@ func TestPublicScenarios(t *testing.T) {
 			t.Error(err)
 		}
 		if name := filepath.Base(file); !strings.Contains(string(page), "`"+name+"`") {
-			t.Errorf("scenarios/guests/README.md does not name %s", name)
+			t.Errorf("docs/findings.md does not name %s", name)
 		}
 	}
 }
 
 // TestDocumentedEvents feeds the manual's sample of a client program's output into a history.
 func TestDocumentedEvents(t *testing.T) {
-	page, err := os.ReadFile("../../docs/guests.md")
+	page, err := os.ReadFile("../../docs/reference/guests.md")
 	if err != nil {
 		t.Fatal(err)
 	}

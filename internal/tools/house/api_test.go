@@ -12,11 +12,11 @@ import (
 	"simulacrum/internal/soak"
 )
 
-// TestPublicPackages enforces docs/property-tests.md: each importable package is either listed there or was
+// TestPublicPackages enforces docs/reference/packages.md: each importable package is either listed there or was
 // public in a release, and none of those disappears.
 func TestPublicPackages(t *testing.T) {
 	soak.Slow(t)
-	page, err := os.ReadFile("../../../docs/property-tests.md")
+	page, err := os.ReadFile("../../../docs/reference/packages.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,10 +35,9 @@ func TestPublicPackages(t *testing.T) {
 			libraries = append(libraries, p.Rel())
 		}
 	}
-	_, section, _ := strings.Cut(string(page), "\n## Public packages\n")
-	documented := documentedPackages(section)
+	documented := documentedPackages(string(page))
 	if !slices.Contains(documented, "simtest") {
-		t.Errorf("the table of docs/property-tests.md lacks simtest: found %q", documented)
+		t.Errorf("the table of docs/reference/packages.md lacks simtest: found %q", documented)
 	}
 	for _, p := range apiProblems(libraries, documented, released) {
 		t.Error(p)
@@ -51,13 +50,13 @@ func TestAPIProblems(t *testing.T) {
 	documented := documentedPackages("`db/new` is no row\n| packages | use |\n|---|---|\n| `a`, `a/new`, `typo` | not `db/new` |\n")
 	libraries := []string{"a", "a/new", "db/old", "db/new", "db/internals", "db/internal", "db/internal/x", "internal/y"}
 	got := apiProblems(libraries, documented, []string{"a", "db/old", "db/gone"})
-	want := []string{"db/new is a new", "db/internals is a new", "docs/property-tests.md lists typo,", "db/gone was public"}
+	want := []string{"db/new is a new", "db/internals is a new", "docs/reference/packages.md lists typo,", "db/gone was public"}
 	if !slices.EqualFunc(got, want, strings.HasPrefix) {
 		t.Errorf("got %q, want problems that begin with %q", got, want)
 	}
 }
 
-// documentedPackages returns the packages in the first column of the table of docs/property-tests.md.
+// documentedPackages returns the packages in the first column of the table of docs/reference/packages.md.
 func documentedPackages(page string) []string {
 	var packages []string
 	for _, cell := range regexp.MustCompile("(?m)^\\| (`[^|]+)\\|").FindAllStringSubmatch(page, -1) {
@@ -74,12 +73,12 @@ func apiProblems(libraries, documented, released []string) []string {
 		internal := slices.Contains(strings.Split(p, "/"), "internal")
 		if !internal && !slices.Contains(documented, p) && !slices.Contains(released, p) {
 			problems = append(problems, fmt.Sprintf("%s is a new public package, which would have to stay compatible: "+
-				"move it below a folder named internal or, if users need it, add it to the table in docs/property-tests.md", p))
+				"move it below a folder named internal or, if users need it, add it to the table in docs/reference/packages.md", p))
 		}
 	}
 	for _, p := range documented {
 		if !slices.Contains(libraries, p) {
-			problems = append(problems, fmt.Sprintf("docs/property-tests.md lists %s, which is not a package: correct the table", p))
+			problems = append(problems, fmt.Sprintf("docs/reference/packages.md lists %s, which is not a package: correct the table", p))
 		}
 	}
 	for _, p := range released {

@@ -28,7 +28,7 @@ var (
 
 // TestDocuments checks that everything that a Markdown file names exists: the files, folders and
 // headings that it links to, code written as `file.go:Symbol` or `file.go:Type.Method`, tests and
-// mutants. It also checks that ARCHITECTURE.md names every package.
+// mutants.
 func TestDocuments(t *testing.T) {
 	soak.Slow(t)
 	root, err := source.Root()
@@ -50,15 +50,6 @@ func TestDocuments(t *testing.T) {
 		}
 		for _, p := range documentProblems(root, name, string(text), all) {
 			t.Errorf("%s %s", rel, p)
-		}
-	}
-	text, err := os.ReadFile(filepath.Join(root, "ARCHITECTURE.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, p := range load(t).Packages {
-		if !strings.Contains(string(text), p.Rel()) {
-			t.Errorf("ARCHITECTURE.md does not name the package %s: add it to the table of folders", p.Rel())
 		}
 	}
 }

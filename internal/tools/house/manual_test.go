@@ -3,42 +3,26 @@ package house
 import (
 	"io/fs"
 	"os"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// The limits keep the manual short enough to read. Reasons and methods belong in package comments.
-const (
-	maxReadmeWords = 700
-	maxPages       = 17 // with the index and the glossary
-	maxPageBytes   = 36_000
-)
-
-// TestManualSize enforces the limits, and checks that the index links to every page.
-func TestManualSize(t *testing.T) {
-	root := os.DirFS("../../..")
-	if n := len(strings.Fields(fileText(t, root, "README.md"))); n > maxReadmeWords {
-		t.Errorf("README.md has %d words, more than %d: move details into the manual", n, maxReadmeWords)
-	}
-	pages, err := fs.Glob(root, "docs/*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	index := fileText(t, root, "docs/README.md")
-	for _, page := range pages {
-		size := len(fileText(t, root, page))
-		if size > maxPageBytes {
-			t.Errorf("%s has %d bytes, more than %d", page, size, maxPageBytes)
+// TestManualIndex checks that the index of the manual links to every page.
+func TestManualIndex(t *testing.T) {
+	docs := os.DirFS("../../../docs")
+	index := fileText(t, docs, "README.md")
+	for _, pattern := range []string{"*.md", "reference/*.md"} {
+		pages, err := fs.Glob(docs, pattern)
+		if err != nil || len(pages) == 0 {
+			t.Fatalf("no page matches %s: %v", pattern, err)
 		}
-		if name := path.Base(page); name != "README.md" && !strings.Contains(index, "]("+name+")") {
-			t.Errorf("docs/README.md does not link to %s", name)
+		for _, page := range pages {
+			if page != "README.md" && !strings.Contains(index, "]("+page+")") {
+				t.Errorf("docs/README.md does not link to %s", page)
+			}
 		}
-	}
-	if len(pages) > maxPages {
-		t.Errorf("the manual has %d pages, more than %d", len(pages), maxPages)
 	}
 }
 

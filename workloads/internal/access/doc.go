@@ -23,5 +23,5 @@
 //
 // This generates roles, owners, grants and policies from testdata/privileges.txt, and runs statements
 // as each role on both servers. It fails if one succeeds only here, returns other rows, or fails only
-// here for a reason that README.md does not list.
+// here for a reason that docs/sql.md does not list.
 package access

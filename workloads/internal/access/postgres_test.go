@@ -29,7 +29,7 @@ const statementsPerSeed = 1000
 
 // refusal is a reason for which a statement fails only here.
 type refusal struct {
-	// manual is a part of its description in README.md.
+	// manual is a part of its description in docs/sql.md.
 	manual string
 	// pattern matches "statement => our error => PostgreSQL's notices".
 	pattern *regexp.Regexp
@@ -61,10 +61,10 @@ func readGrammar(t *testing.T) *grammar.Grammar {
 }
 
 func TestManualListsRefusals(t *testing.T) {
-	manual := readFile(t, "README.md")
+	manual := readFile(t, "../../../docs/sql.md")
 	for _, r := range readRefusals(t) {
 		if !strings.Contains(manual, r.manual) {
-			t.Errorf("README.md lacks %q", r.manual)
+			t.Errorf("docs/sql.md lacks %q", r.manual)
 		}
 	}
 }

@@ -1,5 +1,5 @@
 // Package races has tests for published concurrency bugs of libraries, in the versions of go.mod.
-// Each makes a few calls once, so go test seldom fails. See scenarios/guests/README.md.
+// Each makes a few calls once, so go test seldom fails. See docs/findings.md.
 package races
 
 import (
