@@ -108,14 +108,14 @@ func flagsInto(o *Options) *flag.FlagSet {
 	f.BoolVar(&o.AsWritten, "as-written", false, "use the scenario's topology, distances and pace for every seed, ignoring its [vary]")
 	f.BoolVar(&o.Real, "real", false, "run the database's nodes as real processes on loopback, in real time; a sweep makes one run at a time")
 	f.StringVar(&o.From, "from", "", "in a scenario with [upgrade], start the nodes on the code of this `commit`; needs a git checkout and go")
-	f.Func("until", "stop at this virtual `time` and check the history so far; the run is vacuous at best", Time(&o.Until))
+	f.Func("until", "stop at this virtual `time` and check the history so far; without a violation, the run is vacuous", Time(&o.Until))
 	f.Func("stacks", "stop at this virtual `time` and print the goroutines of all guest programs", func(s string) error {
 		o.Stacks = true
 		return Time(&o.Until)(s)
 	})
 	f.StringVar(&o.Inspect, "inspect", "", "print the storage of this `node` when the run ends, or stops at -until: levels, files, sizes, amplification")
 	f.StringVar(&o.Copy, "copy", "", "copy the files of `NODE[:PATH]` into the run's folder when the run ends, or stops at -until")
-	f.StringVar(&o.Spans, "spans", "", "write what these `operations` waited for to spans.json, which Perfetto opens: 7,20-25")
+	f.StringVar(&o.Spans, "spans", "", "write what these `operations` waited for to spans.json, which Perfetto opens; give their numbers, such as 7,20-25")
 	f.StringVar(&o.Plan, "plan", "", "inject the faults of this plan `file`, extending the fault window if necessary")
 	f.StringVar(&o.Reference, "reference", "", "compare SQL results with the PostgreSQL server at this `URL`")
 	f.Func("why", "print the chain of causes that led to this `event`", o.parseWhy)
@@ -140,7 +140,7 @@ func flagsInto(o *Options) *flag.FlagSet {
 	f.Func("shuffle", "sweep in an order drawn from this `seed`; -json then prints each line when its run ends", o.parseShuffle)
 	f.Func("budget", "wall `time` after which a sweep, -shrink or -explain starts no more runs, except to write the reports of failures", Time(&o.Budget))
 	f.BoolVar(&o.Shrink, "shrink", false, "if the run fails, look for a smaller scenario that fails the same way; with -seeds, do that for the first stored failure of each check")
-	f.BoolVar(&o.Explain, "explain", false, "if the run has a violation, shrink it, and find the faults that it needs and the moment that decides it; within -budget (default 3m), on -jobs")
+	f.BoolVar(&o.Explain, "explain", false, "if the run has a violation, shrink it, and find the faults that it needs and the moment that decides it; this takes at most -budget (default 3m)")
 	f.BoolVar(&o.Twice, "check-determinism", false, "execute each run twice and compare the traces")
 	f.BoolVar(&o.List, "list", false, "list scenarios, workloads, faults, checks, probes and knobs; -list TOPIC prints one of these")
 	return f
