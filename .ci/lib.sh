@@ -1,6 +1,12 @@
 # Functions of .ci/run and .ci/nightly, which source this file at the root of the repository.
 
 command -v go >/dev/null || { echo "ci: go is missing; install the version that go.mod names" >&2; exit 1; }
+
+# The two releases of Go that the project supports. The go command downloads them if need be.
+newest_go=$(sed -n 's/^func Toolchain() string { return "\(go[0-9.]*\)" }$/\1/p' sim/guest/overlay/releases.go)
+previous_go=go1.26.8
+export previous_go GOTOOLCHAIN=${CI_GO:-${newest_go:?sim/guest/overlay/releases.go names no toolchain}}
+
 scratch=$(mktemp -d)
 export scratch
 trap 'rm -rf "$scratch"' EXIT
@@ -66,27 +72,64 @@ sweep_all() {
   grep '^traces ' "$out.txt" | tee "$out.traces"
 }
 
+# same_traces NAME NAME WHAT compares two sweeps of sweep_all, and prints the runs that differ.
+same_traces() {
+  cmp -s "$scratch/$1.traces" "$scratch/$2.traces" && return
+  diff <(run_traces "$1") <(run_traces "$2") || true
+  fail "not deterministic: the traces depend on $3"
+}
+run_traces() { sed -E 's/^\{"trial":\{"scenario":"([^"]*)".*"trace":"([0-9a-f]*)".*/\1 \2/' "$scratch/$1"/sweep-*.jsonl | sort; }
+
 # compare_threads [FLAG...] checks that runs depend neither on the number of threads nor on the garbage collector.
 compare_threads() {
   GOMAXPROCS=1 GOGC=20 sweep_all one-thread "$@"
   sweep_all all-threads "$@"
-  cmp -s "$scratch"/{one-thread,all-threads}.traces || fail "not deterministic: the two sweeps have different traces"
+  same_traces one-thread all-threads "the number of threads or the garbage collector"
+}
+
+# Each program's bug is found, and a second run has the same trace.
+check_guests() {
+  local scenario code
+  for scenario in examples/store/store.toml scenarios/guests/raftexample.toml; do
+    code=0
+    "$scratch/simulate" -scenario $scenario -seed 1 -check-determinism -out "$scratch/guests" >"$scratch/guest.txt" || code=$?
+    [ $code = 3 ] || { cat "$scratch/guest.txt"; fail "$scenario ended with exit code $code, and not with its violation"; }
+  done
 }
 
 as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo -n "$@"; fi; }
 
+# install_packages PACKAGE... installs packages of Debian, or fails with the reason on its output.
+install_packages() {
+  as_root apt-get update -qq || true
+  as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "$@" >"$scratch/apt" 2>&1 || { tail -n 1 "$scratch/apt"; return 1; }
+}
+
+# Programs that the system has no package for are installed here.
+# The account postgres runs the servers of root, so it must be able to reach them.
+chmod a+x "$scratch"
+programs=$scratch/programs
+export programs
+PATH=$PATH:$programs/postgresql-15/bin
+
+# install_postgres VERSION installs conda-forge's PostgreSQL below $programs, or records why it cannot.
+install_postgres() {
+  local dir=$programs/postgresql-$1
+  [ -x "$dir/bin/initdb" ] || micromamba create -y -q -p "$dir" -c conda-forge "postgresql=$1" ||
+    { skipped "PostgreSQL $1 could not be installed with micromamba"; return 1; }
+}
+
 # install_programs installs what tests use. A program that cannot be installed makes its tests skip.
 install_programs() {
-  local missing=() package
+  local missing=() package reason
   command -v chromium || command -v chromium-browser || command -v google-chrome || missing+=(chromium)
   parallel --version 2>/dev/null | grep '^GNU parallel' || missing+=(parallel)
-  compgen -G '/usr/lib/postgresql/*/bin/initdb' || missing+=(postgresql)
   command -v npm || missing+=(npm)
-  [ ${#missing[@]} = 0 ] || as_root apt-get update -qq || true
   for package in "${missing[@]}"; do
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "$package" >"$scratch/apt" 2>&1 ||
-      skipped "$package could not be installed: $(tail -n 1 "$scratch/apt")"
+    reason=$(install_packages "$package") || skipped "$package could not be installed: $reason"
   done
+  # Results are compared with version 15, which only some releases of Debian and Ubuntu have.
+  command -v /usr/lib/postgresql/15/bin/initdb || install_packages postgresql-15 || install_postgres 15 || true
   npm install --silent --no-audit --no-fund --ignore-scripts --no-package-lock --prefix examples/node ||
     skipped "the driver of examples/node could not be installed"
   GOBIN=$scratch/bin go install gotest.tools/gotestsum@v1.13.0

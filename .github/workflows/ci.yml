@@ -14,7 +14,8 @@ jobs:
           fetch-depth: 0 # .ci/compatible checks out the released commits
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: stable
+      - uses: mamba-org/setup-micromamba@v2 # for PostgreSQL 15, which Ubuntu lacks
       - name: formatting, vet, tests, a sweep run twice
         run: .ci/run
 
@@ -27,7 +28,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: stable
       - run: go build -o simulate ./cmd/simulate
       - uses: actions/upload-artifact@v4
         with:
