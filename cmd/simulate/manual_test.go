@@ -19,7 +19,7 @@ import (
 var updateManual = flag.Bool("update-manual", false, "write the current numbers into the sample output of the manual")
 
 // manualToolchain compiled the guests of the samples. Another standard library gives other runs.
-const manualToolchain = "go1.26.8"
+const manualToolchain = "go1.27.3"
 
 // TestMain lets the test binary act as the command if it is started under the name simulate. A demo
 // starts its nodes under the binary's real name.
@@ -89,11 +89,10 @@ func (r *pageRun) check(t *testing.T, b block, later []block) {
 	}
 }
 
-// runCommands runs a block's commands, and compares their output with it.
+// runCommands runs a block's commands, and compares their output with it. A guest from another
+// toolchain has another run, so only its exit codes are checked.
 func (r *pageRun) runCommands(t *testing.T, b block) {
-	if b.has("guest") && runtime.Version() != manualToolchain {
-		t.Skipf("%s, which compiled the sample's program, is not installed", manualToolchain)
-	}
+	sameRun := !b.has("guest") || runtime.Version() == manualToolchain
 	if b.has("needs") {
 		needPrograms(t, b.options["needs"])
 	}
@@ -101,6 +100,10 @@ func (r *pageRun) runCommands(t *testing.T, b block) {
 	for _, e := range withinSession(b.examples()) {
 		if e.command != "" {
 			r.output = e.run(t, r.dir, exit)
+		}
+		if !sameRun {
+			t.Logf("the output is not compared, since the sample was made with %s", manualToolchain)
+			continue
 		}
 		e.compare(t, r.output, r.lines)
 		for _, p := range pictures {
