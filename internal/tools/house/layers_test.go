@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"simulacrum/internal/modpath"
 )
 
 func TestOrderOfFolders(t *testing.T) {
@@ -37,7 +39,7 @@ func TestOrderOfFolders(t *testing.T) {
 		{"newfolder", "sim", "in no layer"},
 		{"cmd/simulate", "newfolder", "in no layer"},
 	} {
-		got := strings.Join(importProblems(c.from, []string{"simulacrum/" + c.to}), "\n")
+		got := strings.Join(importProblems(c.from, []string{modpath.Path + "/" + c.to}), "\n")
 		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s importing %s: got %q, want %q", c.from, c.to, got, c.want)
 		}
