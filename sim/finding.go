@@ -20,8 +20,8 @@ type Finding struct {
 	Guest bool
 }
 
-// InDatabase reports whether the code that panicked is the database's: then it is
-// a safety violation, else an internal error.
+// InDatabase reports whether the database or raft panicked. Such a panic is a safety violation,
+// and any other is an internal error.
 func (f *Finding) InDatabase() bool {
 	// The first frame below the panic that is ours decides.
 	lines := strings.Split(f.Stack, "\n")
@@ -79,8 +79,8 @@ func (f *Finding) Frames() []string {
 	return out
 }
 
-// frame shortens a call of a stack: no arguments, no addresses, the file from its
-// room on.
+// frame returns a call of a stack on one line, without its arguments, its address, the module's
+// path and the file's folder.
 func frame(call, file string) string {
 	if i := strings.LastIndexByte(call, '('); i > 0 && strings.HasSuffix(call, ")") {
 		call = call[:i]
