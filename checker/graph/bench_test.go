@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"runtime"
-	"syscall"
 	"testing"
 
 	"simulacrum/checker"
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
+	"simulacrum/internal/cputime"
 )
 
 // serialLists is a legal history as the workload makes them: clients in flight at
@@ -79,26 +79,16 @@ func benchLists(b *testing.B, n int, o graph.Options) {
 	runtime.ReadMemStats(&before)
 	b.ReportAllocs()
 	b.ResetTimer()
-	cpu := cpuTime()
+	cpu := cputime.Used()
 	for i := 0; i < b.N; i++ {
 		if r := graph.ListAppend(h, o); r.Verdict.Valid != checker.OK {
 			b.Fatal(r.Verdict)
 		}
 	}
-	b.ReportMetric(float64(cpuTime()-cpu)/float64(b.N)/1e6, "cpu-ms/op")
+	b.ReportMetric(float64(cputime.Used()-cpu)/float64(b.N)/1e6, "cpu-ms/op")
 	runtime.ReadMemStats(&after)
 	b.ReportMetric(float64(after.TotalAlloc-before.TotalAlloc)/float64(b.N)/1e6, "MB/op")
 	runtime.KeepAlive(h)
-}
-
-// cpuTime is what this process has used of its cores: on a shared machine the wall
-// clock measures the neighbours.
-func cpuTime() int64 {
-	var u syscall.Rusage
-	if syscall.Getrusage(syscall.RUSAGE_SELF, &u) != nil {
-		return 0
-	}
-	return u.Utime.Nano() + u.Stime.Nano()
 }
 
 // Registers: a million transactions of three actions, without and with the order
@@ -136,13 +126,13 @@ func BenchmarkRegisters1M(b *testing.B) {
 		o    graph.Options
 	}{{"values", graph.Options{}}, {"versions", graph.Options{Versions: versions}}} {
 		b.Run(c.name, func(b *testing.B) {
-			cpu := cpuTime()
+			cpu := cputime.Used()
 			for i := 0; i < b.N; i++ {
 				if r := graph.Registers(h, c.o); r.Verdict.Valid != checker.OK {
 					b.Fatal(r.Verdict)
 				}
 			}
-			b.ReportMetric(float64(cpuTime()-cpu)/float64(b.N)/1e6, "cpu-ms/op")
+			b.ReportMetric(float64(cputime.Used()-cpu)/float64(b.N)/1e6, "cpu-ms/op")
 		})
 	}
 }

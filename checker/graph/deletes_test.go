@@ -11,6 +11,7 @@ import (
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
 	"simulacrum/checker/verify"
+	"simulacrum/internal/cputime"
 	"simulacrum/internal/soak"
 )
 
@@ -31,12 +32,12 @@ func TestManyDeletes(t *testing.T) {
 		op := history.Op{ID: i, Client: "c", Call: at, Return: at + 5, Outcome: history.OK, TS: history.Timestamp{Wall: at + 1}, Actions: []history.Action{action}}
 		h.Ops[i], versions[i] = op, checker.Version{Key: "k", TS: op.TS, Value: value}
 	}
-	before := cpuTime()
+	before := cputime.Used()
 	r := graph.Registers(h, graph.Options{Versions: versions})
-	if took := time.Duration(cpuTime() - before); r.Verdict.Valid == checker.Violation || took > 5*time.Second {
+	if took := cputime.Used() - before; r.Verdict.Valid == checker.Violation || took > 5*time.Second {
 		t.Errorf("%v after %v", r.Verdict, took)
 	}
-	t.Log(r.Verdict.Summary, time.Duration(cpuTime()-before))
+	t.Log(r.Verdict.Summary, cputime.Used()-before)
 }
 
 // applied is what a store holds that does what it says.

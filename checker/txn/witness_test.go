@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
-	"syscall"
 	"testing"
 
 	"simulacrum/checker"
@@ -13,6 +12,7 @@ import (
 	"simulacrum/checker/toy"
 	"simulacrum/checker/txn"
 	"simulacrum/checker/verify"
+	"simulacrum/internal/cputime"
 	"simulacrum/internal/soak"
 )
 
@@ -166,17 +166,15 @@ func BenchmarkWitness1M(b *testing.B) {
 	for i := 0; i+40 < n; i += 20 {
 		r.Shuffle(40, func(x, y int) { h.Ops[i+x], h.Ops[i+y] = h.Ops[i+y], h.Ops[i+x] })
 	}
-	var u, v syscall.Rusage
 	b.ReportAllocs()
 	b.ResetTimer()
-	syscall.Getrusage(syscall.RUSAGE_SELF, &u)
+	before := cputime.Used()
 	for i := 0; i < b.N; i++ {
 		if v, _ := txn.Witness(h, txn.Options{}); v.Valid != checker.OK {
 			b.Fatal(v)
 		}
 	}
-	syscall.Getrusage(syscall.RUSAGE_SELF, &v)
-	b.ReportMetric(float64(v.Utime.Nano()+v.Stime.Nano()-u.Utime.Nano()-u.Stime.Nano())/float64(b.N)/1e6, "cpu-ms/op")
+	b.ReportMetric(float64(cputime.Used()-before)/float64(b.N)/1e6, "cpu-ms/op")
 }
 
 // A transaction of unknown outcome that the store applied is judged by what it read.

@@ -7,17 +7,31 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/process"
 	"simulacrum/simtest/run"
 )
+
+// ownProcess returns the process of the test, or skips the test if it cannot be sent signals.
+func ownProcess(t *testing.T) *os.Process {
+	if err := process.RequireUnix("sending a signal"); err != nil {
+		t.Skip(err)
+	}
+	self, err := os.FindProcess(os.Getpid())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return self
+}
 
 // Ctrl-C ends a sweep at once, with the table of what was made and the command that goes
 // on; that command makes only the rest.
 func TestInterruptedSweep(t *testing.T) {
+	self := ownProcess(t)
 	a, f, out, errs := newApp(t)
 	release := make(chan struct{})
 	f.before = func(q run.Request) {
 		if q.Seed == 4 {
-			if err := syscall.Kill(os.Getpid(), syscall.SIGINT); err != nil {
+			if err := self.Signal(os.Interrupt); err != nil {
 				t.Error(err)
 			}
 			<-release // a long run
@@ -50,10 +64,11 @@ func TestInterruptedSweep(t *testing.T) {
 // A shard that its scheduler ends is not taken for one that is complete, though all is well
 // so far.
 func TestInterruptedShard(t *testing.T) {
+	self := ownProcess(t)
 	a, f, out, _ := newApp(t)
 	f.before = func(q run.Request) {
 		if q.Seed == 4 {
-			if err := syscall.Kill(os.Getpid(), syscall.SIGTERM); err != nil {
+			if err := self.Signal(syscall.SIGTERM); err != nil {
 				t.Error(err)
 			}
 			time.Sleep(time.Second) // a long run

@@ -4,13 +4,18 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"runtime"
 	"strconv"
 	"strings"
 	"time"
 )
 
-// Of returns the processor time of a running process and of its descendants, from Linux's /proc.
+// Of returns the processor time of a running process and of its descendants. Only on Linux
+// does it include the descendants that have ended.
 func Of(pid int) (time.Duration, error) {
+	if runtime.GOOS != "linux" {
+		return fromPS(pid)
+	}
 	const tick = 10 * time.Millisecond
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {

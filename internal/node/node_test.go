@@ -28,6 +28,9 @@ func TestMain(m *testing.M) {
 
 // newConfig returns the configuration of a new node that starts and elects quickly.
 func newConfig(t *testing.T) Config {
+	if err := CheckSystem(); err != nil {
+		t.Skip(err)
+	}
 	return Config{Store: filepath.Join(t.TempDir(), "store"), Listen: "127.0.0.1:0", MaxOffset: 100 * time.Millisecond, Knobs: map[string]int64{
 		"raft.tick": int64(100 * time.Millisecond), "gossip.pace": int64(20 * time.Millisecond), "server.publish": int64(time.Second), "store.suspect.for": 0,
 	}}

@@ -10,7 +10,19 @@ import (
 	"os/exec"
 	"strings"
 	"time"
+
+	"simulacrum/internal/process"
+	"simulacrum/simtest/run"
 )
+
+// CheckSystem returns a usage error if real nodes cannot run on this system. They rely on Unix to
+// keep their files private, to inherit sockets and to pause.
+func CheckSystem() error {
+	if err := process.RequireUnix("a real node"); err != nil {
+		return &run.UsageError{What: err.Error()}
+	}
+	return nil
+}
 
 // ChildCommand is the argument of simulate node that makes it a Process.
 const ChildCommand = "child"
@@ -44,8 +56,9 @@ func StartProcess(program string, cfg Config, l net.Listener, log func(line stri
 	}
 	defer port.Close()
 	cmd := exec.Command(program, "node", ChildCommand)
-	cmd.ExtraFiles, cmd.SysProcAttr = []*os.File{port}, ownProcessGroup()
-	dieWithParent(cmd.SysProcAttr)
+	cmd.ExtraFiles = []*os.File{port}
+	process.Detach(cmd)
+	process.DieWithParent(cmd)
 	stdin, inErr := cmd.StdinPipe()
 	stdout, outErr := cmd.StdoutPipe()
 	stderr, errErr := cmd.StderrPipe()
@@ -107,6 +120,11 @@ func (p *Process) Err() error {
 func (p *Process) Kill() {
 	_ = p.cmd.Process.Kill() // fails if it has exited
 	<-p.done
+}
+
+// SetPaused sends SIGSTOP or SIGCONT.
+func (p *Process) SetPaused(paused bool) {
+	_ = process.SetPaused(p.cmd.Process, paused) // fails if it has exited
 }
 
 // Stop calls Node.Stop in the child.

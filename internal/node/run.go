@@ -9,15 +9,21 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+
+	"simulacrum/internal/process"
 )
 
 // errNoDrain is the cause of a stop that hands nothing over.
 var errNoDrain = errors.New("stop without draining")
 
 // Run runs the node as the only work of this process, until SIGTERM, Ctrl-C or the end of the context.
-// A second signal ends the process at once. ready is called when the node serves.
+// A second signal ends the process at once. ready is called when the node serves. Run fails
+// on a system that CheckSystem rejects.
 func (n *Node) Run(ctx context.Context, ready func()) error {
-	makeFilesPrivate()
+	if err := CheckSystem(); err != nil {
+		return err
+	}
+	process.MakeFilesPrivate()
 	ctx, restore := signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt)
 	defer restore()
 	context.AfterFunc(ctx, restore)

@@ -4,6 +4,8 @@ import (
 	"io"
 	"os"
 	"os/exec"
+
+	"simulacrum/internal/process"
 )
 
 // Scratch is a temporary folder for stores, which is removed even if this process is killed.
@@ -23,7 +25,7 @@ func NewScratch() (*Scratch, error) {
 		return nil, err
 	}
 	s := &Scratch{Dir: dir, janitor: exec.Command("/bin/sh", "-c", janitor, "janitor", dir)}
-	s.janitor.SysProcAttr = ownProcessGroup()
+	process.Detach(s.janitor)
 	if s.input, err = s.janitor.StdinPipe(); err == nil {
 		err = s.janitor.Start()
 	}

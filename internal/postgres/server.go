@@ -13,11 +13,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"simulacrum/internal/process"
 )
 
 // Server is a PostgreSQL in a temporary folder.
@@ -99,14 +100,17 @@ func launchFrom(bin, port string, overrides []string) (*Server, error) {
 }
 
 func (s *Server) launch(bin string, overrides []string) (err error) {
-	who := &syscall.SysProcAttr{}
+	if err := process.RequireUnix("a temporary server"); err != nil {
+		return fmt.Errorf("%w: %w", ErrUnavailable, err)
+	}
+	var owner *process.Account
 	if os.Geteuid() == 0 { // the server refuses to run as root
-		if who.Credential, err = account(s.dir); err != nil {
+		if owner, err = account(s.dir); err != nil {
 			return err
 		}
 	}
 	data := filepath.Join(s.dir, "data")
-	if err := createData(bin, data, who.Credential); err != nil {
+	if err := createData(bin, data, owner); err != nil {
 		return err
 	}
 	args := []string{"-c", supervisor, "supervisor", s.dir, filepath.Join(bin, "postgres"), "-D", data, "-k", s.dir, "-p", s.port}
@@ -115,7 +119,9 @@ func (s *Server) launch(bin string, overrides []string) (err error) {
 	}
 	server := exec.Command("/bin/sh", args...)
 	// The supervisor must outlive a signal to the process group of the test.
-	server.SysProcAttr, server.Dir = &syscall.SysProcAttr{Credential: who.Credential, Setpgid: true}, s.dir
+	process.Detach(server)
+	process.RunAs(server, owner)
+	server.Dir = s.dir
 	if s.input, err = server.StdinPipe(); err != nil {
 		return err
 	}
@@ -145,14 +151,14 @@ func (s *Server) Stop() {
 func (s *Server) PID() int { return s.supervisor.Process.Pid }
 
 // account returns the account that Debian's package made for the server, and gives it the folder.
-func account(dir string) (*syscall.Credential, error) {
+func account(dir string) (*process.Account, error) {
 	u, err := user.Lookup("postgres")
 	if err != nil {
 		return nil, fmt.Errorf("%w: it cannot run as root, and has no account: %w", ErrUnavailable, err)
 	}
 	uid, _ := strconv.Atoi(u.Uid)
 	gid, _ := strconv.Atoi(u.Gid)
-	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, os.Chown(dir, uid, gid)
+	return &process.Account{UID: uid, GID: gid}, os.Chown(dir, uid, gid)
 }
 
 // Database makes an empty database and returns its name.

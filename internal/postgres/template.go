@@ -7,14 +7,15 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"syscall"
+
+	"simulacrum/internal/process"
 )
 
 var initdbFlags = []string{"-U", "root", "-A", "trust", "-E", "UTF8", "--locale=C.UTF-8", "--no-sync"}
 
 // createData makes the data directory of a new server, owned by owner unless that is nil. initdb
 // takes about a second, so its result is kept as a template in the user's cache and copied.
-func createData(bin, data string, owner *syscall.Credential) error {
+func createData(bin, data string, owner *process.Account) error {
 	template, err := templatePath(bin)
 	if err != nil {
 		return err
@@ -23,7 +24,8 @@ func createData(bin, data string, owner *syscall.Credential) error {
 		return copyData(template, data, owner)
 	}
 	initdb := exec.Command(filepath.Join(bin, "initdb"), append([]string{"-D", data}, initdbFlags...)...)
-	initdb.SysProcAttr, initdb.Dir = &syscall.SysProcAttr{Credential: owner}, filepath.Dir(data)
+	initdb.Dir = filepath.Dir(data)
+	process.RunAs(initdb, owner)
 	if out, err := initdb.CombinedOutput(); err != nil {
 		return fmt.Errorf("initdb: %w\n%s", err, out)
 	}
@@ -63,7 +65,7 @@ func saveTemplate(data, template string) error {
 	return os.Rename(partial, template)
 }
 
-func copyData(template, data string, owner *syscall.Credential) error {
+func copyData(template, data string, owner *process.Account) error {
 	if err := os.Mkdir(data, 0o700); err != nil { // the server refuses wider permissions
 		return err
 	}
@@ -77,6 +79,6 @@ func copyData(template, data string, owner *syscall.Credential) error {
 		if err != nil {
 			return err
 		}
-		return os.Chown(name, int(owner.Uid), int(owner.Gid))
+		return os.Chown(name, owner.UID, owner.GID)
 	})
 }

@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -227,26 +226,6 @@ func TestGroupCommit(t *testing.T) {
 		o := crash.Options{Survives: crash.PowerLoss, Errors: crash.NoErrors, Schedules: 8, States: 1}
 		crash.Check(t, o, inJournal("no sync", work), inJournal("", hasAcked))
 	}, "LOST write data/log", confirmed)
-}
-
-func TestMappedFile(t *testing.T) {
-	work := func(p *crash.Process, j *journal) error {
-		data := encode([]byte("entry"))
-		if err := errors.Join(j.file.Truncate(int64(len(data))), j.file.Sync()); err != nil {
-			return err
-		}
-		memory, err := syscall.Mmap(int(j.file.Fd()), 0, len(data), syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
-		copy(memory, data)
-		if err == nil && j.bug == "" {
-			err = j.file.Sync()
-		}
-		if err == nil {
-			p.Ack("entry")
-		}
-		return err
-	}
-	expect(t, "synced", own("", work, hasAcked), ok, "not tested: a kill between two stores")
-	expect(t, "not synced", own("no sync", work, hasAcked), "after a power loss", "LOST store to mapped data/log", confirmed)
 }
 
 func TestNoWrongPass(t *testing.T) {

@@ -5,21 +5,13 @@ import (
 	"fmt"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
-)
 
-// processor is the time that this process has had on processors: a machine that others use as well tells nothing by its clock.
-func processor(b *testing.B) time.Duration {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		b.Fatal(err)
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
-}
+	"simulacrum/internal/cputime"
+)
 
 func benchSession(b *testing.B) *Session {
 	s, err := Start(Config{Pace: Fast})
@@ -69,7 +61,7 @@ func BenchmarkSelects(b *testing.B) {
 		b.Fatal(err)
 	}
 	b.ResetTimer()
-	before := processor(b)
+	before := cputime.Used()
 	var all sync.WaitGroup
 	for i, c := range clients {
 		all.Go(func() {
@@ -83,7 +75,7 @@ func BenchmarkSelects(b *testing.B) {
 		})
 	}
 	all.Wait()
-	b.ReportMetric(float64(processor(b)-before)/float64(b.N), "cpu-ns/op")
+	b.ReportMetric(float64(cputime.Used()-before)/float64(b.N), "cpu-ns/op")
 }
 
 // BenchmarkLoad loads 100,000 rows, and gives them a primary key afterwards, as pgbench -i does.
@@ -96,15 +88,15 @@ func BenchmarkLoad(b *testing.B) {
 	defer c.Close(ctx)
 	var load, key time.Duration
 	for b.Loop() {
-		began := processor(b)
+		began := cputime.Used()
 		if err := accounts(ctx, c, 100_000); err != nil {
 			b.Fatal(err)
 		}
-		loaded := processor(b)
+		loaded := cputime.Used()
 		if _, err := c.Exec(ctx, "ALTER TABLE accounts ADD PRIMARY KEY (aid)"); err != nil {
 			b.Fatal(err)
 		}
-		load, key = load+loaded-began, key+processor(b)-loaded
+		load, key = load+loaded-began, key+cputime.Used()-loaded
 	}
 	b.ReportMetric(load.Seconds()/float64(b.N), "cpu-s/load")
 	b.ReportMetric(key.Seconds()/float64(b.N), "cpu-s/key")

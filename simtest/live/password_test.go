@@ -7,7 +7,6 @@ import (
 	"net"
 	osexec "os/exec"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -15,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/process"
 	"simulacrum/internal/soak"
 	"simulacrum/simtest/live"
 )
@@ -81,8 +81,11 @@ func TestPasswords(t *testing.T) {
 	login(long, "long", "42501")
 
 	// psql hashes the new password itself. In a new session it has no terminal, so it reads standard input.
+	if err := process.RequireUnix("psql without a terminal"); err != nil {
+		t.Skip(err)
+	}
 	psql := osexec.Command(postgres.Psql(t), "-X", s.NodeURL("n3"), "-c", `\password`)
-	psql.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	process.DropTerminal(psql)
 	psql.Stdin = strings.NewReader("\ufb01ve\n\ufb01ve\n")
 	if out, err := psql.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)

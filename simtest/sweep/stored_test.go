@@ -6,11 +6,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"simulacrum/internal/buildinfo"
+	"simulacrum/internal/process"
 	"simulacrum/internal/soak"
 	"simulacrum/internal/source"
 	"simulacrum/simtest/run"
@@ -96,7 +96,10 @@ func TestMillionRuns(t *testing.T) {
 		t.Fatalf("%v\n%s", err, text)
 	}
 	used := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-	memory := cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss << 10
+	if err := process.RequireUnix("measuring peak memory"); err != nil {
+		t.Skip(err)
+	}
+	memory := process.PeakMemory(cmd.ProcessState)
 	t.Logf("%d MB in %v of processor time and %d MB of memory", st.Size()>>20, used.Round(time.Millisecond), memory>>20)
 	if used > limitTime || memory > limitMemory {
 		t.Errorf("%d runs take %v of processor time and %d MB, want at most %v and %d MB", 4*seeds, used, memory>>20, limitTime, limitMemory>>20)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"simulacrum/internal/app/upstream"
+	"simulacrum/internal/process"
 	"simulacrum/simtest/cli/output"
 )
 
@@ -35,10 +36,12 @@ func runCommand(ctx context.Context, argv, env []string, outputFile string, time
 	defer cancel()
 	cmd := osexec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = env, out, out, killDelay
-	killGroup := isolate(cmd)
-	if err = cmd.Start(); err == nil {
+	group := process.NewGroup(cmd)
+	cmd.Cancel = group.Terminate
+	err = group.Start()
+	if err == nil {
 		err = cmd.Wait()
-		killGroup()
+		group.Close()
 	}
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)

@@ -14,6 +14,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/internal/app/racesearch"
 	"simulacrum/internal/app/upstream"
+	"simulacrum/internal/process"
 	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
@@ -71,7 +72,7 @@ func (r *suiteRunner) folder(seed uint64) string {
 // invariants then.
 func (r *suiteRunner) newSetupTrial() *trial {
 	t := r.newTrial(1, nil)
-	t.command, t.check, t.failedTest, t.isSetup = shellCommand(r.SetupCommand), "", nil, true
+	t.command, t.check, t.failedTest, t.isSetup = process.Shell(r.SetupCommand), "", nil, true
 	t.cluster.WithoutInvariants = true
 	return t
 }

@@ -18,6 +18,7 @@ import (
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/interleave"
 	"simulacrum/internal/app/upstream"
+	"simulacrum/internal/process"
 	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
@@ -172,7 +173,7 @@ func (s *session) execute(ctx context.Context, db database) (lastDisruption time
 		s.checkExit = fmt.Errorf("%w: %w", errNotRecovered, err)
 		return lastDisruption, ctx.Err()
 	}
-	s.checkExit, err = t.runOn(ctx, db.URL(), shellCommand(t.check), checkFile)
+	s.checkExit, err = t.runOn(ctx, db.URL(), process.Shell(t.check), checkFile)
 	return lastDisruption, err
 }
 

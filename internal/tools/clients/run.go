@@ -10,9 +10,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
+	"simulacrum/internal/process"
 	"simulacrum/scenarios"
 	"simulacrum/simtest/live"
 )
@@ -85,7 +85,7 @@ func through(ctx context.Context, c *Client, o Options, s *live.Session) (*Repor
 	}
 	r := &Report{}
 	kept := command(ctx, c.Run, o, s, 1)
-	if err := kept.cmd.Start(); err != nil {
+	if err := kept.group.Start(); err != nil {
 		return nil, err
 	}
 	other := make(chan error, 1)
@@ -130,12 +130,16 @@ func through(ctx context.Context, c *Client, o Options, s *live.Session) (*Repor
 }
 
 type started struct {
-	cmd *exec.Cmd
-	out bytes.Buffer
+	cmd   *exec.Cmd
+	group *process.Group
+	out   bytes.Buffer
 }
 
 func (c *started) run() (string, error) {
-	err := c.cmd.Run()
+	if err := c.group.Start(); err != nil {
+		return "", err
+	}
+	err := c.cmd.Wait()
 	return c.out.String(), err
 }
 
@@ -149,8 +153,8 @@ func (c *started) alive() bool {
 func command(ctx context.Context, script string, o Options, s *live.Session, place int) *started {
 	c := &started{cmd: exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)}
 	c.cmd.Dir, c.cmd.Stdout, c.cmd.Stderr = o.Scratch, &c.out, &c.out
-	c.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	c.cmd.Cancel = func() error { return syscall.Kill(-c.cmd.Process.Pid, syscall.SIGKILL) } // with all that it started
+	c.group = process.NewGroup(c.cmd)
+	c.cmd.Cancel = c.group.Kill
 	c.cmd.Env = append(os.Environ(), "SCRATCH="+o.Scratch, "TESTDATA="+o.Testdata, "PSQLRC="+filepath.Join(o.Scratch, "no psqlrc"))
 	if s != nil {
 		at := map[int]string{1: survives, 2: lost}[place]

@@ -17,6 +17,7 @@ import (
 
 	"simulacrum/internal/cputime"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/process"
 )
 
 // Sizes and goals of the bulk load.
@@ -125,7 +126,7 @@ func serve(binary, scenario, dialect string, use func(url string, pid int) error
 	if waitErr := cmd.Wait(); cmd.ProcessState == nil {
 		return 0, waitErr
 	}
-	return peakMemory(cmd.ProcessState), err
+	return process.PeakMemory(cmd.ProcessState), err
 }
 
 // loadAndIndex measures the processor time of a server, whose processes descend from pid. Each step

@@ -6,9 +6,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
-	"syscall"
 	"time"
+
+	"simulacrum/internal/process"
 )
 
 // fullWarehouse is a scenario with one TPC-C warehouse of the specified size, on three replicas.
@@ -51,18 +51,9 @@ func measureFixture(binary string) ([]target, error) {
 	if exit := new(exec.ExitError); !errors.As(err, &exit) || exit.ExitCode() != exitVacuous {
 		return nil, fmt.Errorf("%s did not stop at -until: %v\n%s", cmd, err, out)
 	}
-	cpu, peak := cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime(), peakMemory(cmd.ProcessState)
+	cpu, peak := cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime(), process.PeakMemory(cmd.ProcessState)
 	return []target{
 		{"a full TPC-C warehouse from a fixture, processor time", fmt.Sprintf("%.1f s", cpu.Seconds()), "at most 5 s", cpu <= 5*time.Second},
 		{"the same, peak memory", fmt.Sprintf("%d MB", peak/1e6), "at most 400 MB", peak <= 400e6},
 	}, nil
-}
-
-// peakMemory returns the largest resident size of a process that has ended, in bytes.
-func peakMemory(p *os.ProcessState) int64 {
-	peak := int64(p.SysUsage().(*syscall.Rusage).Maxrss)
-	if runtime.GOOS != "darwin" {
-		peak <<= 10 // from KiB
-	}
-	return peak
 }

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"simulacrum/internal/process"
 )
 
 // comparison is the working tree beside an earlier commit.
@@ -54,6 +56,10 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
+	if err := process.RequireUnix("speed"); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(2)
+	}
 	if err := c.run(chosen); err != nil {
 		fmt.Fprintln(os.Stderr, "speed:", err)
 		os.Exit(1)
@@ -82,9 +88,9 @@ func (c *comparison) run(chosen []string) error {
 			continue
 		}
 		fmt.Fprintln(os.Stderr, "speed: measuring", m.name)
-		before := childrenTime()
+		before := process.ChildrenTime()
 		more, err := m.run(c)
-		fmt.Fprintf(os.Stderr, "speed: %s took %.1f processor minutes\n", m.name, (childrenTime() - before).Minutes())
+		fmt.Fprintf(os.Stderr, "speed: %s took %.1f processor minutes\n", m.name, (process.ChildrenTime() - before).Minutes())
 		if err != nil {
 			return fmt.Errorf("%s: %w", m.name, err)
 		}

@@ -8,8 +8,9 @@ import (
 	"os"
 	"os/exec"
 	"strings"
-	"syscall"
 	"time"
+
+	"simulacrum/internal/process"
 )
 
 // cost is what a sweep did and what it took.
@@ -40,15 +41,8 @@ func measure(binary, scenario, seeds string) (cost, error) {
 		return c, fmt.Errorf("%s: %w", cmd, err)
 	}
 	c.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-	c.peak = peakMemory(cmd.ProcessState)
+	c.peak = process.PeakMemory(cmd.ProcessState)
 	return c, nil
-}
-
-// childrenTime returns the processor time of the child processes that have ended.
-func childrenTime() time.Duration {
-	var u syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_CHILDREN, &u) // it fails only for invalid arguments
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 // parseSweep adds up the runs in the output of a sweep with -json.

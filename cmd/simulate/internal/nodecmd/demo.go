@@ -28,6 +28,9 @@ func demo(c *output.Console, size int, cfg node.Config) error {
 	case cfg.Advertise != "" || len(cfg.Join)+len(cfg.Locality) > 0:
 		return usageError("-demo chooses -advertise, -join and -locality itself")
 	}
+	if err := node.CheckSystem(); err != nil {
+		return err
+	}
 	program, err := os.Executable()
 	if err != nil {
 		return err

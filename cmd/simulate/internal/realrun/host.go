@@ -54,6 +54,9 @@ type member struct {
 
 // NewHost implements cluster.HostFactory.
 func (Hosts) NewHost(cfg cluster.HostConfig) (_ cluster.Host, err error) {
+	if err := node.CheckSystem(); err != nil {
+		return nil, err
+	}
 	h := &host{cfg: cfg, inputs: make(chan func(), 1024), closed: make(chan struct{}), members: map[string]*member{}}
 	if h.program, err = os.Executable(); err != nil {
 		return nil, err
