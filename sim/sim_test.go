@@ -346,3 +346,11 @@ func TestClosedSimulationsLeaveNothingBehind(t *testing.T) {
 		t.Errorf("%d goroutines before, %d after a thousand runs", before, after)
 	}
 }
+
+func TestParseTimeOutOfRange(t *testing.T) {
+	for _, text := range []string{"1e10", "-1e10", "T+inf", "NaN"} {
+		if got, err := ParseTime(text); err == nil {
+			t.Errorf("ParseTime(%q) = %v, want an error", text, got)
+		}
+	}
+}

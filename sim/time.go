@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -34,8 +35,8 @@ func (t Time) String() string {
 	return fmt.Sprintf("T%s+%d.%09ds", sign, s, ns)
 }
 
-// ParseTime reads what String prints, and any T+DURATION that time.ParseDuration
-// knows; the T+ may be left out.
+// ParseTime parses the output of String, T+DURATION as in time.ParseDuration, or T+SECONDS. The T+
+// is optional. It returns an error for a time that does not fit in a Time.
 func ParseTime(s string) (Time, error) {
 	body := strings.TrimPrefix(s, "T")
 	sign := Time(1)
@@ -45,7 +46,8 @@ func ParseTime(s string) (Time, error) {
 	body = strings.TrimPrefix(body, "+")
 	d, err := time.ParseDuration(body)
 	if err != nil {
-		if f, ferr := strconv.ParseFloat(body, 64); ferr == nil {
+		// Processors convert NaN and floats beyond int64 to different integers.
+		if f, ferr := strconv.ParseFloat(body, 64); ferr == nil && math.Abs(f*1e9) < 1<<63 {
 			return sign * Time(f*1e9), nil
 		}
 		return 0, fmt.Errorf("time %q: want T+12.345s", s)

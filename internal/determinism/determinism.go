@@ -15,7 +15,7 @@ import (
 
 // Analyzers are all passes, in the order in which they are documented.
 func Analyzers() []*analysis.Analyzer {
-	return []*analysis.Analyzer{concurrency, clock, maporder, globals}
+	return []*analysis.Analyzer{concurrency, clock, maporder, globals, floats}
 }
 
 // scope lists the rooms that run under simulation, and the checkers, whose verdicts

@@ -8,6 +8,8 @@
 //	maporder     loops over maps whose outcome can depend on the order, and
 //	             literals that set a field which a library encodes in map order
 //	globals      package-level state that changes, which two simulations would share
+//	floats       x*y + z and functions such as math.Log, whose last bits differ
+//	             between processors
 //
 // They are sound only for what they look at: the packages that InScope names,
 // without tests. A library that is called may still misbehave; the law in

@@ -1,6 +1,7 @@
 package network
 
 import (
+	"math"
 	"testing"
 	"time"
 )
@@ -55,6 +56,18 @@ func TestTrips(t *testing.T) {
 	} {
 		if lo, hi, _ := c.RoundTrip(x.a, x.b); lo != x.want || hi != x.want {
 			t.Errorf("%v to %v: %v to %v, want %v", x.a, x.b, lo, hi, x.want)
+		}
+	}
+}
+
+// No estimate is so close to half a millisecond that processors could round it differently.
+func TestCloudRoundingHasMargin(t *testing.T) {
+	for _, a := range cloudRegions {
+		for _, b := range cloudRegions {
+			ms := cloudMilliseconds(a, b)
+			if _, fraction := math.Modf(ms); !(math.Abs(fraction-0.5) > 1e-9) {
+				t.Errorf("%s to %s takes %v ms: move one of them by a degree", a.name, b.name, ms)
+			}
 		}
 	}
 }

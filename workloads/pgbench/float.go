@@ -31,7 +31,7 @@ func exp(x float64) float64 {
 // ln returns the natural logarithm of x.
 func ln(x float64) float64 {
 	if !(x > 0) || math.IsInf(x, 1) {
-		return math.Log(x) // special cases only
+		return math.Log(x) //determinism:ok these special cases need no rounding
 	}
 	m, k := math.Frexp(x)
 	if m < math.Sqrt2/2 {
@@ -49,7 +49,7 @@ func ln(x float64) float64 {
 func pow(x, y float64) float64 {
 	whole, fraction := math.Modf(y)
 	if fraction == 0 || y == 0.5 || !(x > 0) || math.IsInf(x, 0) || math.IsInf(y, 0) {
-		return math.Pow(x, y) // these cases need no logarithm
+		return math.Pow(x, y) //determinism:ok these cases only multiply, divide or take a square root
 	}
-	return math.Pow(x, whole) * exp(float64(fraction*ln(x)))
+	return math.Pow(x, whole) * exp(float64(fraction*ln(x))) //determinism:ok a whole power only multiplies and divides
 }

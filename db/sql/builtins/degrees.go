@@ -13,7 +13,7 @@ func toRadians(x float64) float64 { return float64(x * radiansPerDegree) }
 func sinUpTo30(x float64) float64 { return sinFloat(toRadians(x)) / sinFloat(toRadians(30)) / 2 }
 
 func cosUpTo60(x float64) float64 {
-	return 1 - (1-cosFloat(toRadians(x)))/(1-cosFloat(toRadians(60)))/2
+	return 1 - float64((1-cosFloat(toRadians(x)))/(1-cosFloat(toRadians(60)))/2)
 }
 
 // sinCosDegrees returns the sine and the cosine of a finite angle.

@@ -149,7 +149,7 @@ func powFloat(x, y float64) float64 {
 	case x != x || y != y:
 		return math.NaN()
 	case x == 0 || math.IsInf(x, 0) || math.IsInf(y, 0):
-		return math.Pow(x, y) // a matter of cases, not of arithmetic
+		return math.Pow(x, y) //determinism:ok these special cases need no rounding
 	}
 	negative := x < 0 && math.Mod(y, 2) != 0
 	l := logDouble(whole(math.Abs(x))).scale(min(max(y, -1e30), 1e30)) // a larger exponent could overflow the product
@@ -301,7 +301,7 @@ func atanFloat(x float64) float64 {
 
 func atan2Float(y, x float64) float64 {
 	if y == 0 || x == 0 || y != y || x != x || math.IsInf(x, 0) || math.IsInf(y, 0) {
-		return math.Atan2(y, x) // a matter of cases
+		return math.Atan2(y, x) //determinism:ok these special cases return constants
 	}
 	a := halfPi
 	if r := math.Abs(y) / math.Abs(x); r < tiny {

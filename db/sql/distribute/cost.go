@@ -19,7 +19,7 @@ func (d *divider) pays(part plan.Node, scan *plan.Scan, shares []plan.Share) boo
 		return d.exchangePays(part, scan, shares)
 	}
 	rows, out := scan.B.Rows, part.Base()
-	size := func(cols int) float64 { return rowBytes + colBytes*float64(cols) }
+	size := func(cols int) float64 { return rowBytes + float64(colBytes*float64(cols)) }
 	far, away, most, spans := 0.0, 0, 0, 0
 	for _, s := range shares {
 		spans += len(s.Spans)
@@ -30,26 +30,26 @@ func (d *divider) pays(part plan.Node, scan *plan.Scan, shares []plan.Share) boo
 		}
 	}
 	remote := float64(away) / float64(spans)
-	alone := rows*rowWork + remote*rows*size(len(scan.Fetch))*byteWire + remote*(1+rows/pageRows)*far
+	alone := float64(rows*rowWork) + float64(remote*rows*size(len(scan.Fetch))*byteWire) + float64(remote*(1+rows/pageRows)*far)
 	sent := min(out.Rows*float64(len(shares)), rows)
 	if _, per := part.(*plan.GroupBy); !per {
 		sent = min(out.Rows, rows)
 	}
-	spread := partStart*float64(len(shares)) + far + rows*float64(most)/float64(spans)*rowWork + sent*(rowWork/4+size(len(out.Cols))*byteWire)
+	spread := float64(partStart*float64(len(shares))) + far + float64(rows*float64(most)/float64(spans)*rowWork) + float64(sent*(rowWork/4+float64(size(len(out.Cols))*byteWire)))
 	return spread < alone
 }
 
 // exchangePays is pays of a join whose nodes exchange the rows of both sides: each reads, sends, takes in and joins its part.
 func (d *divider) exchangePays(part plan.Node, scan *plan.Scan, nodes []plan.Share) bool {
 	rows, out, n := scan.B.Rows, part.Base(), float64(len(nodes))
-	size, far, away := rowBytes+colBytes*float64(len(scan.Fetch)), 0.0, 0.0
+	size, far, away := rowBytes+float64(colBytes*float64(len(scan.Fetch))), 0.0, 0.0
 	for _, s := range nodes {
 		if s.Node != d.Self {
 			away++
 			far = max(far, float64(d.Trip(s.Node)))
 		}
 	}
-	alone := rows*(2*rowWork+away/n*size*byteWire) + away/n*(1+rows/pageRows)*far
-	spread := partStart*n*n + 2*far + rows/n*(3*rowWork+size*byteWire) + out.Rows*(rowWork/4+(rowBytes+colBytes*float64(len(out.Cols)))*byteWire)
+	alone := float64(rows*(2*rowWork+float64(away/n*size*byteWire))) + float64(away/n*(1+rows/pageRows)*far)
+	spread := float64(partStart*n*n) + float64(2*far) + float64(rows/n*(3*rowWork+float64(size*byteWire))) + float64(out.Rows*(rowWork/4+float64((rowBytes+float64(colBytes*float64(len(out.Cols))))*byteWire)))
 	return spread < alone
 }

@@ -262,7 +262,7 @@ func (m *Memo) joinRows(e *Join) float64 {
 	case plan.Semi:
 		return l.Rows * min(part*r.Rows, 1)
 	case plan.Anti:
-		return l.Rows * max(1-part*r.Rows, 0.1)
+		return l.Rows * max(1-float64(part*r.Rows), 0.1)
 	case plan.Left:
 		return max(l.Rows*r.Rows*part, l.Rows)
 	case plan.Full:

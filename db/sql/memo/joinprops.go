@@ -159,7 +159,7 @@ func (m *Memo) deriveSetOp(e *SetOp, p *Props) {
 	case plan.Intersect:
 		p.Max, p.Rows = min(l.Max, r.Max), min(l.Rows, r.Rows)/2
 	default:
-		p.Max, p.Rows = l.Max, max(l.Rows-r.Rows/2, l.Rows/2)
+		p.Max, p.Rows = l.Max, max(l.Rows-float64(r.Rows/2), l.Rows/2)
 	}
 	if !e.All && e.Kind != plan.Union {
 		p.addKey(p.Out)

@@ -93,7 +93,7 @@ func (s *scanner) computed(r *scanner, c *cand) *cand {
 		cost += row
 		n.Exprs = append(n.Exprs, x)
 	}
-	return &cand{n, c.start, c.total + in.Rows*cost}
+	return &cand{n, c.start, c.total + float64(in.Rows*cost)}
 }
 
 // isColumn tells whether an expression is a column of the table that an index may hold.

@@ -1,7 +1,5 @@
 package search
 
-import "math"
-
 // Costs are nanoseconds of the gateway's time: work of a processor, and waiting for other nodes.
 const (
 	rowScan     = 300  // a row read through MVCC and decoded
@@ -30,12 +28,13 @@ const (
 	soonRows  = 1000 // that a table is assumed to have soon, however few it had when its statistics were made
 )
 
-// vain is the cost of protecting rows that are read, of which out pass the filter. An index that is read whole protects all that come, too.
+// vain returns the cost of protecting rows that are read, of which only out pass the filter. A scan
+// of a whole index also protects future rows.
 func vain(read, out float64, whole bool, trip float64) float64 {
 	if whole {
 		read = max(read, soonRows)
 	}
-	return trip * min(max(read-out, 0)/vainRows, vainTrips)
+	return float64(trip * min(max(read-out, 0)/vainRows, vainTrips))
 }
 
 // sortCost is the cost of sorting n rows of which limit are needed; 0 is all.
@@ -47,7 +46,7 @@ func sortCost(n, limit float64) float64 {
 	if limit > 0 {
 		k = min(limit, n)
 	}
-	return n*rowSort*math.Log2(k+2) + k*rowPass
+	return float64(n*rowSort*log2(k+2)) + float64(k*rowPass)
 }
 
 // noise turns a seed and a number into a factor between a quarter and four; without a seed it is 1. Plans that it makes cheapest must give the same rows as others.
@@ -61,5 +60,5 @@ func noise(seed, n uint64) float64 {
 	x ^= x >> 27
 	x *= 0x94d049bb133111eb
 	x ^= x >> 31
-	return 0.25 + float64(x%1024)/1024*3.75
+	return 0.25 + float64(float64(x%1024)/1024*3.75)
 }

@@ -77,11 +77,11 @@ func (o *optimizer) groupOver(e *memo.GroupBy, in *cand, stream bool, s *slot) {
 	n.B = plan.Base{Cols: o.cols(cols), Rows: e.Props().Rows}
 	if stream {
 		n.B.Ordering = keptOrder(b.Ordering, e.Keys)
-		s.offer(&cand{n, in.start + once, in.total + once + b.Rows*(rowStream+row) + n.B.Rows*rowPass})
+		s.offer(&cand{n, in.start + once, in.total + once + float64(b.Rows*(rowStream+row)) + float64(n.B.Rows*rowPass)})
 		return
 	}
-	total := in.total + once + b.Rows*(rowGroup+row)
-	s.offer(&cand{n, total, total + n.B.Rows*rowPass})
+	total := in.total + once + float64(b.Rows*(rowGroup+row))
+	s.offer(&cand{n, total, total + float64(n.B.Rows*rowPass)})
 }
 
 // keptOrder is the beginning of an order that is over columns which are still there.
@@ -104,7 +104,7 @@ func (o *optimizer) distinct(e *memo.GroupBy, s *slot) {
 		if stream {
 			per = rowStream
 		}
-		s.offer(&cand{n, in.start, in.total + b.Rows*per})
+		s.offer(&cand{n, in.start, in.total + float64(b.Rows*per)})
 	}
 	rows := childRows(s.n.rows, e.Input.Props().Rows, e.Props().Rows)
 	over(o.optimize(e.Input, need{rows: rows}), false)

@@ -35,7 +35,7 @@ func (o *optimizer) implement(e memo.Rel, s *slot) {
 		in := o.optimize(e.Input, all(e.Order))
 		b := in.node.Base()
 		n := &plan.Distinct{B: plan.Base{Cols: b.Cols, Ordering: b.Ordering, Rows: e.Props().Rows}, Input: in.node, Keys: e.Keys.List(), Err: e.Err}
-		s.offer(&cand{n, in.start, in.total + b.Rows*rowGroup})
+		s.offer(&cand{n, in.start, in.total + float64(b.Rows*rowGroup)})
 	case *memo.SetOp:
 		o.setOp(e, s)
 	case *memo.Limit:
@@ -50,13 +50,13 @@ func (o *optimizer) implement(e memo.Rel, s *slot) {
 			n.Funcs = append(n.Funcs, plan.SetFunc{Func: f.Func, Args: o.scalars(f.Args), Cols: f.Cols})
 			n.B.Cols = append(n.B.Cols, o.cols(f.Cols)...)
 		}
-		s.offer(&cand{n, in.start, in.total + e.Props().Rows*rowCompute})
+		s.offer(&cand{n, in.start, in.total + float64(e.Props().Rows*rowCompute)})
 	case *memo.Ordinality:
 		in := o.optimize(e.Input, need{e.Order, s.n.rows})
 		b := in.node.Base()
 		ord := plan.Order{Col: e.Col}
 		n := &plan.Ordinality{B: plan.Base{Cols: append(b.Cols[:len(b.Cols):len(b.Cols)], o.cols([]scalar.Col{e.Col})...), Ordering: []plan.Order{ord}}, Input: in.node}
-		s.offer(&cand{n, in.start, in.total + b.Rows*rowPass})
+		s.offer(&cand{n, in.start, in.total + float64(b.Rows*rowPass)})
 	case *memo.Barrier:
 		s.offer(new(*o.optimize(e.Input, s.n)))
 	case *memo.OneRow:
@@ -67,7 +67,7 @@ func (o *optimizer) implement(e memo.Rel, s *slot) {
 		in := o.optimize(e.Input, s.n)
 		b := in.node.Base()
 		n := &plan.With{B: plan.Base{Cols: b.Cols, Ordering: b.Ordering, Rows: b.Rows}, Buffer: e.ID, Name: e.Name, Value: v.node, Input: in.node}
-		once := v.total + v.node.Base().Rows*rowBuffer
+		once := v.total + float64(v.node.Base().Rows*rowBuffer)
 		s.offer(&cand{n, once + in.start, once + in.total})
 	case *memo.WithScan:
 		s.offer(&cand{&plan.Buffer{B: plan.Base{Cols: o.cols(e.Cols)}, ID: e.ID, Name: e.Name, Cols: e.At}, 0, e.Rows * rowBuffer})
@@ -75,7 +75,7 @@ func (o *optimizer) implement(e memo.Rel, s *slot) {
 		first := o.arrange(o.optimize(e.Initial, all(nil)), e.InitialCols)
 		step := o.arrange(o.optimize(e.Step, all(nil)), e.StepCols)
 		n := &plan.Recursive{B: plan.Base{Cols: o.cols(e.Cols)}, Buffer: e.ID, Name: e.Name, Initial: first.node, Step: step.node, Dedup: e.Dedup}
-		s.offer(&cand{n, first.start, first.total + 10*step.total})
+		s.offer(&cand{n, first.start, first.total + float64(10*step.total)})
 	case *memo.Mutate:
 		o.mutate(e, s)
 	case *memo.LockRows:
@@ -95,7 +95,7 @@ func (o *optimizer) values(e *memo.Values, s *slot) {
 			row += a + b
 		}
 	}
-	s.offer(&cand{n, 0, row + float64(len(e.Rows))*rowPass})
+	s.offer(&cand{n, 0, row + float64(float64(len(e.Rows))*rowPass)})
 }
 
 // childRows tells how many rows of an input are read when rows of a result are.
@@ -113,7 +113,7 @@ func (o *optimizer) filter(e *memo.Select, s *slot) {
 		b := in.node.Base()
 		cond, row, once := o.condCost(e.On)
 		n := &plan.Filter{B: plan.Base{Cols: b.Cols, Ordering: b.Ordering, Rows: e.Props().Rows}, Input: in.node, Cond: cond}
-		s.offer(&cand{n, in.start + once, in.total + once + b.Rows*row})
+		s.offer(&cand{n, in.start + once, in.total + once + float64(b.Rows*row)})
 		if len(s.n.order) == 0 {
 			break
 		}
@@ -154,7 +154,7 @@ func (o *optimizer) project(e *memo.Project, s *slot) {
 	}
 	inline(n)
 	n.B = plan.Base{Cols: o.cols(pass), Ordering: kept(b.Ordering, e, renamed), Rows: e.Props().Rows}
-	s.offer(&cand{n, in.start + once, in.total + once + b.Rows*(row+rowPass)})
+	s.offer(&cand{n, in.start + once, in.total + once + float64(b.Rows*(row+rowPass))})
 }
 
 // kept is what a projection leaves of an order: as far as the columns are still there, under whatever name, or decide nothing.
@@ -184,10 +184,10 @@ func kept(order []plan.Order, e *memo.Project, renamed map[scalar.Col]scalar.Col
 func (o *optimizer) setOp(e *memo.SetOp, s *slot) {
 	l, r := o.arrange(o.optimize(e.Left, need{rows: s.n.rows}), e.LeftCols), o.arrange(o.optimize(e.Right, need{rows: s.n.rows}), e.RightCols)
 	n := &plan.SetOp{B: plan.Base{Cols: o.cols(e.Cols)}, Kind: e.Kind, All: e.All, Left: l.node, Right: r.node}
-	c := &cand{n, l.start, l.total + r.total + (l.node.Base().Rows+r.node.Base().Rows)*rowPass}
+	c := &cand{n, l.start, l.total + r.total + float64((l.node.Base().Rows+r.node.Base().Rows)*rowPass)}
 	if e.Kind != plan.Union {
 		c.start = r.total
-		c.total += (l.node.Base().Rows + r.node.Base().Rows) * rowBuild
+		c.total += float64((l.node.Base().Rows + r.node.Base().Rows) * rowBuild)
 	}
 	s.offer(c)
 }
@@ -339,7 +339,7 @@ func (o *optimizer) window(e *memo.Window, s *slot) {
 		n.Funcs = append(n.Funcs, f)
 		n.B.Cols = append(n.B.Cols, o.cols([]scalar.Col{w.Col})...)
 	}
-	s.offer(&cand{n, in.start, in.total + b.Rows*rowGroup*float64(len(e.Funcs))})
+	s.offer(&cand{n, in.start, in.total + float64(b.Rows*rowGroup*float64(len(e.Funcs)))})
 }
 
 func (o *optimizer) mutate(e *memo.Mutate, s *slot) {
@@ -357,7 +357,7 @@ func (o *optimizer) mutate(e *memo.Mutate, s *slot) {
 			writes++
 		}
 	}
-	s.offer(&cand{&n, in.total, in.total + o.trip(n.Table) + in.node.Base().Rows*writes*rowLocked})
+	s.offer(&cand{&n, in.total, in.total + o.trip(n.Table) + float64(in.node.Base().Rows*writes*rowLocked)})
 }
 
 func (o *optimizer) lockRows(e *memo.LockRows, s *slot) {
@@ -365,7 +365,7 @@ func (o *optimizer) lockRows(e *memo.LockRows, s *slot) {
 	n := e.Spec.MapExprs(o.scalar)
 	n.Input, n.B = in.node, plan.Base{Cols: in.node.Base().Cols, Ordering: e.Order, Rows: e.Props().Rows}
 	trip := o.trip(n.Targets[0].Table)
-	s.offer(&cand{n, in.start + trip, in.total + trip + n.B.Rows*rowLocked})
+	s.offer(&cand{n, in.start + trip, in.total + trip + float64(n.B.Rows*rowLocked)})
 }
 
 func (o *optimizer) rowLoop(e *memo.RowLoop, s *slot) {
@@ -373,7 +373,7 @@ func (o *optimizer) rowLoop(e *memo.RowLoop, s *slot) {
 	n := *e.Spec
 	n.Input, n.Body = in.node, body.node
 	n.B = plan.Base{Cols: body.node.Base().Cols, Rows: e.Props().Rows}
-	s.offer(&cand{&n, in.total, in.total + n.B.Rows*body.total})
+	s.offer(&cand{&n, in.total, in.total + float64(n.B.Rows*body.total)})
 }
 
 // trip is the time of a round trip to the nearest replica that may answer for a table.

@@ -139,7 +139,7 @@ func (o *optimizer) withKeys(c *cand, keys []scalar.Expr) (*cand, []scalar.Col) 
 	if n == nil {
 		return c, out
 	}
-	n.B.Cost = c.total + in.Rows*rowCompute
+	n.B.Cost = c.total + float64(in.Rows*rowCompute)
 	return &cand{n, c.start, n.B.Cost}, out
 }
 
@@ -155,8 +155,8 @@ func (j *joiner) hash() {
 	l, r := o.optimize(j.l, all(nil)), o.optimize(j.r, all(nil))
 	nl, nr, rows := l.node.Base().Rows, r.node.Base().Rows, j.to.e.Props().Rows
 	right := j.kind == plan.Left && o.on("CommuteJoin")
-	least := l.total + r.total + rows*rowPass
-	if j.to.beaten(r.total+nr*rowBuild, least+nr*rowBuild+nl*rowProbe) && (!right || j.to.beaten(l.total+nl*rowBuild, least+nl*rowBuild+nr*rowProbe)) {
+	least := l.total + r.total + float64(rows*rowPass)
+	if j.to.beaten(r.total+float64(nr*rowBuild), least+float64(nr*rowBuild)+float64(nl*rowProbe)) && (!right || j.to.beaten(l.total+float64(nl*rowBuild), least+float64(nl*rowBuild)+float64(nr*rowProbe))) {
 		return
 	}
 	lk, rk := j.sides()
@@ -164,14 +164,14 @@ func (j *joiner) hash() {
 	r, rc := o.withKeys(r, rk)
 	on, row, once := o.condCost(j.rest)
 	n := &plan.HashJoin{B: j.base(l.node, r.node), Kind: j.kind, Left: l.node, Right: r.node, LeftKeys: lc, RightKeys: rc, On: on}
-	build := r.total + nr*rowBuild + once
-	j.to.offer(&cand{n, build + l.start, build + l.total + nl*rowProbe + n.B.Rows*(row+rowPass)})
+	build := r.total + float64(nr*rowBuild) + once
+	j.to.offer(&cand{n, build + l.start, build + l.total + float64(nl*rowProbe) + float64(n.B.Rows*(row+rowPass))})
 	if right {
 		// The smaller side is the one to be kept.
 		b := append(slices.Clone(r.node.Base().Cols), l.node.Base().Cols...)
 		m := &plan.HashJoin{B: plan.Base{Cols: b, Rows: n.B.Rows}, Kind: plan.Right, Left: r.node, Right: l.node, LeftKeys: rc, RightKeys: lc, On: on}
-		build := l.total + nl*rowBuild + once
-		j.to.offer(&cand{m, build + r.start, build + r.total + nr*rowProbe + n.B.Rows*(row+rowPass)})
+		build := l.total + float64(nl*rowBuild) + once
+		j.to.offer(&cand{m, build + r.start, build + r.total + float64(nr*rowProbe) + float64(n.B.Rows*(row+rowPass))})
 	}
 }
 
@@ -207,7 +207,7 @@ func (j *joiner) merge() {
 func (j *joiner) mergeBy(lo, ro []plan.Order, used []int) {
 	o := j.o
 	l, r := o.optimize(j.l, all(lo)), o.optimize(j.r, all(ro))
-	if j.to.beaten(l.start+r.start, l.total+r.total+(l.node.Base().Rows+r.node.Base().Rows)*rowMerge) {
+	if j.to.beaten(l.start+r.start, l.total+r.total+float64((l.node.Base().Rows+r.node.Base().Rows)*rowMerge)) {
 		return
 	}
 	rest := slices.Clone(j.rest)
@@ -232,7 +232,7 @@ func (j *joiner) mergeBy(lo, ro []plan.Order, used []int) {
 	if len(by) < len(j.keys) { // all that have this part of the keys in common are compared
 		pairs = max(pairs, nl*nr*o.m.Selectivity(by))
 	}
-	j.to.offer(&cand{n, l.start + r.start + once, l.total + r.total + once + (nl+nr)*rowMerge + pairs*(row+rowPass)})
+	j.to.offer(&cand{n, l.start + r.start + once, l.total + r.total + once + float64((nl+nr)*rowMerge) + float64(pairs*(row+rowPass))})
 }
 
 // loop compares all pairs.
@@ -243,7 +243,7 @@ func (j *joiner) loop() {
 		order = nil
 	}
 	l, r := o.optimize(j.l, need{order, math.Inf(1)}), o.optimize(j.r, all(nil))
-	if j.to.beaten(r.total+l.start, l.total+r.total+l.node.Base().Rows*max(r.node.Base().Rows, 1)*rowPass) {
+	if j.to.beaten(r.total+l.start, l.total+r.total+float64(l.node.Base().Rows*max(r.node.Base().Rows, 1)*rowPass)) {
 		return
 	}
 	on, row, once := o.condCost(append(j.conds(), j.rest...))
@@ -252,8 +252,8 @@ func (j *joiner) loop() {
 		n.B.Ordering = l.node.Base().Ordering
 	}
 	nl, nr := l.node.Base().Rows, r.node.Base().Rows
-	first := r.total + nr*rowBuffer + once
-	j.to.offer(&cand{n, first + l.start, first + l.total + nl*max(nr, 1)*(row+rowPass)})
+	first := r.total + float64(nr*rowBuffer) + once
+	j.to.offer(&cand{n, first + l.start, first + l.total + float64(nl*max(nr, 1)*(row+rowPass))})
 }
 
 func (j *joiner) conds() memo.Conds {
@@ -285,7 +285,7 @@ func (j *joiner) apply() {
 	n := &plan.Apply{B: j.base(l.node, r.node), Kind: j.kind, Left: l.node, Right: r.node, On: on}
 	n.B.Ordering = l.node.Base().Ordering
 	nl, nr := l.node.Base().Rows, r.node.Base().Rows
-	j.to.offer(&cand{n, l.start + r.start + once, l.total + once + nl*(r.cost(want)+nr*row+rowBuild)})
+	j.to.offer(&cand{n, l.start + r.start + once, l.total + once + float64(nl*(r.cost(want)+float64(nr*row)+rowBuild))})
 }
 
 // orders returns orders that e can come in without a sort.

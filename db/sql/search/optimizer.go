@@ -92,7 +92,7 @@ func (o *optimizer) optimize(e memo.Rel, n need) *cand {
 	n.order = canonical(norm.SimplifyOrder(n.order, &g.Props), &g.Props)
 	k := key{g: g, order: orderKey(n.order), rows: 1 << 30}
 	if n.rows < g.Props.Rows {
-		k.rows = int(math.Log2(max(n.rows, 1)))
+		k.rows = int(log2(max(n.rows, 1)))
 	} else {
 		n.rows = math.Inf(1)
 	}
@@ -161,7 +161,7 @@ func (s *slot) offer(c *cand) {
 		b.Rows = p.Rows
 	}
 	if s.o.cfg.Seed != 0 {
-		c.total = c.start + (c.total-c.start)*noise(s.o.cfg.Seed, s.o.tried)
+		c.total = c.start + float64((c.total-c.start)*noise(s.o.cfg.Seed, s.o.tried))
 	}
 	if len(s.n.order) > 0 {
 		if k := prefix(b.Ordering, s.n.order, p); k < len(s.n.order) {
@@ -188,13 +188,13 @@ func (o *optimizer) sorted(c *cand, by []plan.Order, k int, limit int64) *cand {
 	r := &cand{node: n}
 	if k == 0 {
 		r.start = c.total + sortCost(in.Rows, float64(limit))
-		r.total = r.start + n.B.Rows*rowPass
+		r.total = r.start + float64(n.B.Rows*rowPass)
 	} else {
 		groups := max(math.Sqrt(in.Rows), 1)
 		r.start = c.start + (c.total-c.start)/groups
-		r.total = c.total + groups*sortCost(in.Rows/groups, 0)
+		r.total = c.total + float64(groups*sortCost(in.Rows/groups, 0))
 		if limit > 0 {
-			r.total = r.start + (r.total-r.start)*min(1, (float64(limit)+in.Rows/groups)/max(in.Rows, 1))
+			r.total = r.start + float64((r.total-r.start)*min(1, (float64(limit)+in.Rows/groups)/max(in.Rows, 1)))
 		}
 	}
 	n.B.Cost = r.total
@@ -254,7 +254,7 @@ func (o *optimizer) arrange(c *cand, list []scalar.Col) *cand {
 	for _, col := range list {
 		n.Exprs = append(n.Exprs, o.m.Var(col))
 	}
-	r := &cand{node: n, start: c.start, total: c.total + in.Rows*rowPass}
+	r := &cand{node: n, start: c.start, total: c.total + float64(in.Rows*rowPass)}
 	n.B.Cost = r.total
 	return r
 }

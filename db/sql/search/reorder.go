@@ -266,7 +266,7 @@ func (j *joinGraph) greedy(g *memo.Group) {
 			if on := j.between(a.set, b.set); len(on) > 0 {
 				n *= j.o.m.JoinPart(on, a.rel.Props(), b.rel.Props())
 			} else {
-				n = n*1e6 + 1e12 // only when nothing else is left
+				n = float64(n*1e6) + 1e12 // only when nothing else is left
 			}
 			rows[k] = n
 		}

@@ -104,7 +104,7 @@ func (h *Histogram) below(d types.Datum, included bool) float64 {
 	if i == 0 {
 		return float64(b.Less) / 2
 	}
-	return h.before[i] + float64(b.Less)*h.position(d, key, i)
+	return h.before[i] + float64(float64(b.Less)*h.position(d, key, i))
 }
 
 // position tells where d lies within a bucket, from 0 to 1.
