@@ -20,6 +20,7 @@ const (
 	useTimer   = "runs on the host's timers; use Env.After, Task.Sleep or Task.Park"
 	useRequest = "runs on the host's timers; use Task.SetDeadline"
 	useHost    = "a fact of the host, which differs from machine to machine; take it from the run's configuration or a knob"
+	useDeflate = "its output changes with the release of Go and the processor; use an encoder of this module, such as appendDeflated"
 	useGC      = "the collector decides when; release by hand"
 )
 
@@ -35,6 +36,8 @@ var bannedCalls = map[string]string{
 	"runtime.NumGoroutine": useHost, "runtime.NumCPU": useHost, "runtime.GOMAXPROCS": useHost,
 	"runtime.ReadMemStats": useHost, "runtime/debug.SetMemoryLimit": useHost,
 	"runtime.SetFinalizer": useGC, "runtime.AddCleanup": useGC, "runtime.GC": useGC,
+	"compress/flate.NewWriter": useDeflate, "compress/gzip.NewWriter": useDeflate, "compress/gzip.NewWriterLevel": useDeflate,
+	"compress/zlib.NewWriter": useDeflate, "compress/zlib.NewWriterLevel": useDeflate,
 	"runtime.Gosched": useTimer,
 	"runtime.Goexit":  "ends the driver with the task; end a task by returning, or Task.Cancel it",
 }

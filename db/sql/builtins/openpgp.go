@@ -12,6 +12,7 @@ import (
 	"crypto/subtle"
 	"encoding/binary"
 	"hash"
+	"hash/adler32"
 	"io"
 	"slices"
 
@@ -190,19 +191,14 @@ func (m pgpMessage) encrypt(password []byte, o pgpOptions, random []byte) ([]byt
 	return appendPGPPacket(appendPGPPacket(nil, pgpSessionKeyTag, header), pgpEncryptedTag, encrypted), nil
 }
 
-// pgpCompress returns the body of a compressed packet. Writes to a buffer cannot fail, and the
-// options have checked the level.
+// pgpCompress returns the body of a compressed packet.
 func pgpCompress(content []byte, algorithm byte, level int) []byte {
-	out := bytes.NewBuffer([]byte{algorithm})
-	var w io.WriteCloser
 	if algorithm == pgpZIP {
-		w, _ = flate.NewWriter(out, level)
-	} else {
-		w, _ = zlib.NewWriterLevel(out, level)
+		return appendDeflated([]byte{algorithm}, content, level)
 	}
-	_, _ = w.Write(content)
-	_ = w.Close()
-	return out.Bytes()
+	// ZLIB (RFC 1950) adds a header, here for a window of 32 KiB, and a checksum.
+	out := appendDeflated([]byte{algorithm, 0x78, 0x01}, content, level)
+	return binary.BigEndian.AppendUint32(out, adler32.Checksum(content))
 }
 
 func pgpDecompress(body []byte) ([]byte, error) {

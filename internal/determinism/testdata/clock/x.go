@@ -3,6 +3,7 @@
 package clock
 
 import (
+	"compress/zlib"
 	"context"
 	crand "crypto/rand" // want "import of crypto/rand: host entropy"
 	"errors"
@@ -48,3 +49,5 @@ func host(ctx context.Context, p *plain, q *named, f func()) error {
 	_ = fmt.Sprintf("%*d %v", 3, 4, []*plain{p}) // want "formatting a \[\]\*plain prints an address"
 	return ctx.Err()
 }
+
+var _ = zlib.NewWriter // want "zlib.NewWriter: .*release of Go"
