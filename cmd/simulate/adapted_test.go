@@ -136,7 +136,7 @@ func (a adaptation) run(t *testing.T, script string) {
 	}
 	t.Setenv("CHECKOUT", checkout)
 	if slices.Contains(a.needs, "pg_dump") {
-		t.Setenv("REAL_URL", postgres.Start(t).ConnString())
+		t.Setenv("REAL_URL", postgres.StartAny(t).ConnString())
 	}
 	dir := newcomerFolder(t)
 	saveIn(t, dir, "sample.sh", script)

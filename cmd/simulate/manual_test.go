@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/postgres"
 	"simulacrum/internal/soak"
 )
 
@@ -187,7 +188,7 @@ func (e example) compare(t *testing.T, out string, lines []string) {
 
 func needPrograms(t *testing.T, names ...string) {
 	for _, name := range names {
-		if _, err := exec.LookPath(name); err != nil {
+		if _, err := postgres.LookPath(name); err != nil {
 			t.Skipf("%s is not installed", name)
 		}
 	}

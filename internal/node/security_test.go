@@ -63,7 +63,7 @@ func TestSecureNode(t *testing.T) {
 	t.Run("another cluster", func(t *testing.T) { testOtherCluster(t, n) })
 	t.Run("metrics", func(t *testing.T) { testMetrics(t, n) })
 	t.Run("psql", func(t *testing.T) {
-		if out, err := exec.Command(postgres.Psql(t), "-XAtc", "SELECT 6 * 7", rootURL(t, n)).CombinedOutput(); string(out) != "42\n" {
+		if out, err := exec.Command(postgres.Program(t, "psql"), "-XAtc", "SELECT 6 * 7", rootURL(t, n)).CombinedOutput(); string(out) != "42\n" {
 			t.Errorf("%v: %s", err, out)
 		}
 	})

@@ -17,6 +17,7 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/version"
+	"simulacrum/internal/postgres"
 	"simulacrum/internal/soak"
 	"simulacrum/internal/source"
 	"simulacrum/internal/twobuilds"
@@ -135,8 +136,8 @@ func fileStates(t *testing.T, dir string) map[string]string {
 
 func TestRollingUpgradeUnderPgbench(t *testing.T) {
 	soak.Only(t) // .ci/run has a step for it
-	if _, err := exec.LookPath("pgbench"); err != nil {
-		t.Skip("pgbench is not installed")
+	if _, err := postgres.LookPath("pgbench"); err != nil {
+		t.Skip(err)
 	}
 	if exec.Command("git", "cat-file", "-e", twobuilds.Version1+"^{commit}").Run() != nil {
 		t.Skip("git or the commit of version 1 is missing: use a clone with its whole history")

@@ -40,13 +40,22 @@ var settings = []string{
 	"max_locks_per_transaction=1024", "statement_timeout=2min", "temp_file_limit=256MB", "jit=off",
 }
 
-// ErrUnavailable is returned by Launch if PostgreSQL cannot run on this machine.
-var ErrUnavailable = errors.New("PostgreSQL is not available")
-
-// Start starts a server for the rest of a test, or skips the test if PostgreSQL is not installed.
+// Start starts a server of version 15 for the rest of a test that compares results with it. It skips
+// the test if that version is not installed.
 func Start(t testing.TB) *Server {
 	t.Helper()
-	s, err := Launch()
+	return start(t, Launch)
+}
+
+// StartAny starts a server of any version for the rest of a test, or skips the test if none is installed.
+func StartAny(t testing.TB) *Server {
+	t.Helper()
+	return start(t, func() (*Server, error) { return launchAny() })
+}
+
+func start(t testing.TB, launch func() (*Server, error)) *Server {
+	t.Helper()
+	s, err := launch()
 	if errors.Is(err, ErrUnavailable) {
 		t.Skip(err)
 	} else if err != nil {
@@ -56,34 +65,35 @@ func Start(t testing.TB) *Server {
 	return s
 }
 
-// Launch starts a server that runs until Stop, or until the process exits.
-func Launch() (*Server, error) { return launchWith("5432") }
+// Launch starts a server of version 15 that runs until Stop, or until the process exits. It returns
+// ErrUnavailable if that version is not installed.
+func Launch() (*Server, error) { return launchReference("5432") }
 
 // LaunchDurable is Launch for benchmarks: the server syncs each commit, and also listens on TCP.
 func LaunchDurable(host, port string) (*Server, error) {
-	return launchWith(port, "listen_addresses="+host, "fsync=on", "full_page_writes=on", "synchronous_commit=on", "statement_timeout=0", "shared_buffers=256MB")
+	return launchReference(port, "listen_addresses="+host, "fsync=on", "full_page_writes=on", "synchronous_commit=on", "statement_timeout=0", "shared_buffers=256MB")
 }
 
-// LaunchForSuites is Launch for the test suites of users: statements have no time limit, and programs
-// in PATH take precedence, since they may have other extensions.
+// LaunchForSuites is Launch for the test suites of users: statements have no time limit, and the first
+// server in PATH takes precedence whatever its version, since it may have other extensions.
 func LaunchForSuites() (*Server, error) {
-	overrides := []string{"statement_timeout=0", "temp_file_limit=-1", "max_connections=500", "max_locks_per_transaction=64"}
-	initdb, err := exec.LookPath("initdb")
-	if err == nil {
-		initdb, err = filepath.EvalSymlinks(initdb)
-	}
-	if err != nil {
-		return launchWith("5432", overrides...)
-	}
-	return launchFrom(filepath.Dir(initdb), "5432", overrides)
+	return launchAny("statement_timeout=0", "temp_file_limit=-1", "max_connections=500", "max_locks_per_transaction=64")
 }
 
-func launchWith(port string, overrides ...string) (*Server, error) {
-	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
-	if len(found) == 0 {
-		return nil, fmt.Errorf("%w: apt-get install postgresql", ErrUnavailable)
+func launchAny(overrides ...string) (*Server, error) {
+	program, err := first("postgres", servers())
+	if err != nil {
+		return nil, err
 	}
-	return launchFrom(filepath.Dir(slices.Max(found)), port, overrides)
+	return launchFrom(filepath.Dir(program), "5432", overrides)
+}
+
+func launchReference(port string, overrides ...string) (*Server, error) {
+	program, err := reference("postgres", servers())
+	if err != nil {
+		return nil, err
+	}
+	return launchFrom(filepath.Dir(program), port, overrides)
 }
 
 func launchFrom(bin, port string, overrides []string) (*Server, error) {

@@ -84,7 +84,7 @@ func TestPasswords(t *testing.T) {
 	if err := process.RequireUnix("psql without a terminal"); err != nil {
 		t.Skip(err)
 	}
-	psql := osexec.Command(postgres.Psql(t), "-X", s.NodeURL("n3"), "-c", `\password`)
+	psql := osexec.Command(postgres.Program(t, "psql"), "-X", s.NodeURL("n3"), "-c", `\password`)
 	process.DropTerminal(psql)
 	psql.Stdin = strings.NewReader("\ufb01ve\n\ufb01ve\n")
 	if out, err := psql.CombinedOutput(); err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"simulacrum/internal/postgres"
 	"simulacrum/internal/soak"
 )
 
@@ -131,10 +132,7 @@ func (*sqlRecorder) sleep(time.Duration) error { return nil }
 
 func TestScriptsAgreeWithPgbench(t *testing.T) {
 	soak.Slow(t)
-	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/pgbench")
-	if len(found) == 0 {
-		t.Skip("pgbench is not installed: apt-get install postgresql")
-	}
+	pgbench := postgres.ReferenceProgram(t, "pgbench")
 	dir, err := os.MkdirTemp("", "pgbench") // t.TempDir can be too long for a socket's path
 	if err != nil {
 		t.Fatal(err)
@@ -149,7 +147,7 @@ func TestScriptsAgreeWithPgbench(t *testing.T) {
 	}
 	accepted := 0
 	for _, text := range scripts {
-		want, refusal := runPgbench(t, found[0], dir, text)
+		want, refusal := runPgbench(t, pgbench, dir, text)
 		r := &sqlRecorder{}
 		s, err := parseScript("f.sql", text)
 		if err == nil {

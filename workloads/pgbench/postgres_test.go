@@ -14,10 +14,7 @@ import (
 
 func TestExpressionsAgreeWithPgbench(t *testing.T) {
 	soak.Slow(t)
-	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/pgbench")
-	if len(found) == 0 {
-		t.Skip("pgbench is not installed: apt-get install postgresql")
-	}
+	pgbench := postgres.ReferenceProgram(t, "pgbench")
 	var all []string
 	for _, e := range expressions {
 		all = append(all, e[0])
@@ -34,7 +31,7 @@ func TestExpressionsAgreeWithPgbench(t *testing.T) {
 		t.Fatal(err)
 	}
 	server := postgres.Start(t)
-	if out, err := exec.Command(found[0], "-n", "-t", "1", "-f", file, server.ConnString()).CombinedOutput(); err != nil {
+	if out, err := exec.Command(pgbench, "-n", "-t", "1", "-f", file, server.ConnString()).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	conn, err := server.Connect("postgres", "root")

@@ -22,7 +22,7 @@ const serverPassword = "0pen-sesame"
 type testServer struct{ target string }
 
 func startServer(t *testing.T) testServer {
-	server := postgres.Start(t)
+	server := postgres.StartAny(t)
 	name, err := server.Database()
 	if err != nil {
 		t.Fatal(err)

@@ -85,7 +85,7 @@ func startServer(t *testing.T) string {
 func runPsql(t *testing.T, url string, args ...string) (lines []string) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, postgres.Psql(t), slices.Concat([]string{"-XAtq"}, args, []string{url})...)
+	cmd := exec.CommandContext(ctx, postgres.Program(t, "psql"), slices.Concat([]string{"-XAtq"}, args, []string{url})...)
 	cmd.Env = append(os.Environ(), "URL="+url)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
@@ -106,7 +106,7 @@ func TestKnownApplicationFaults(t *testing.T) {
 	if len(files) == 0 {
 		t.Fatal("testdata/applications has no scripts")
 	}
-	postgres.Psql(t)
+	postgres.Program(t, "psql")
 	server := "postgres://root@" + startServer(t) + "/"
 	for _, file := range files {
 		t.Run(filepath.Base(file), func(t *testing.T) {

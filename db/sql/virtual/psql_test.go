@@ -88,13 +88,14 @@ func TestEveryTable(t *testing.T) {
 	}
 }
 
-// queries are the texts between the lines of asterisks that psql -E prints.
-var queries = regexp.MustCompile(`(?s)\*+ QUERY \*+\n(.*?)\n\*+`)
+// queries are the texts between the lines of asterisks that psql -E prints. Since version 17
+// those lines are comments.
+var queries = regexp.MustCompile(`(?s)\*+ QUERY \*+/?\n(.*?)\n/?\*+`)
 
 // TestPsql takes the queries behind psql's commands from psql itself, and runs them here. Those about one relation name it by its OID.
 func TestPsql(t *testing.T) {
 	soak.Slow(t)
-	psql := postgres.Psql(t)
+	psql := postgres.Program(t, "psql")
 	server := postgres.Start(t)
 	real, err := server.Connect("postgres", "root")
 	if err != nil {

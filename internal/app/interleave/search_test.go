@@ -173,7 +173,7 @@ var searchCases = []struct {
 
 func TestSearch(t *testing.T) {
 	soak.Slow(t)
-	server := postgres.Start(t)
+	server := postgres.StartAny(t)
 	var schemas atomic.Int64
 	open := func() (Database, error) {
 		return schemaDatabase{server, fmt.Sprint("s", schemas.Add(1))}, nil

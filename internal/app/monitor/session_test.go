@@ -27,7 +27,7 @@ func check(t testing.TB, err error) {
 
 // startCounting starts a session without faults. target leads directly to its server.
 func startCounting(t testing.TB) (session *Session, counts *inject.Counts, target string) {
-	target = postgres.Start(t).ConnString()
+	target = postgres.StartAny(t).ConnString()
 	server, err := upstream.Open(t.Context(), target+" dbname=template1")
 	check(t, err)
 	t.Cleanup(func() { server.Close() })

@@ -94,7 +94,7 @@ func send(ctx context.Context, c *pgconn.PgConn, pipeline bool, statements ...st
 }
 
 func TestProxy(t *testing.T) {
-	server := postgres.Start(t)
+	server := postgres.StartAny(t)
 	t.Run("transparent", func(t *testing.T) { testTransparent(t, server) })
 	t.Run("commits", func(t *testing.T) { testCommits(t, server) })
 	t.Run("long pipeline", func(t *testing.T) { testLongPipeline(t, server) })
@@ -205,7 +205,7 @@ func testSubprotocols(t *testing.T, server *postgres.Server, intercepts bool) {
 
 // Both the rows and the notices exceed the buffers of the sockets.
 func TestCopyWithANoticeForEachRow(t *testing.T) {
-	c := connect(t, postgres.Start(t), &scripted{})
+	c := connect(t, postgres.StartAny(t), &scripted{})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	send(ctx, c, false, "CREATE FUNCTION loud() RETURNS bool LANGUAGE plpgsql AS $$BEGIN RAISE NOTICE '%', repeat('x', 8000); RETURN true; END$$",

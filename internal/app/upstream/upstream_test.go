@@ -18,7 +18,7 @@ import (
 )
 
 func TestOnlyLeftoversOfDeadCommandsAreDropped(t *testing.T) {
-	server := postgres.Start(t)
+	server := postgres.StartAny(t)
 	open := func() (*Server, *Copy) {
 		s, err := Open(t.Context(), server.ConnString()+" dbname=template1")
 		if err != nil {
@@ -129,7 +129,7 @@ func TestRedact(t *testing.T) {
 }
 
 func TestBoundDatabaseNamesStayWithinTheCopy(t *testing.T) {
-	s, err := Open(t.Context(), postgres.Start(t).ConnString()+" dbname=template1")
+	s, err := Open(t.Context(), postgres.StartAny(t).ConnString()+" dbname=template1")
 	if err != nil {
 		t.Fatal(err)
 	}

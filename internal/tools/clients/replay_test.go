@@ -20,6 +20,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"simulacrum/internal/postgres"
 	"simulacrum/internal/soak"
 	"simulacrum/internal/source"
 	"simulacrum/simtest/live"
@@ -185,7 +186,7 @@ func work(t *testing.T, at func(region string) string, fault func(string) error,
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	var all sync.WaitGroup
-	if _, err := exec.LookPath("pgbench"); pgbench && err == nil {
+	if _, err := postgres.LookPath("pgbench"); pgbench && err == nil {
 		u, err := url.Parse(at("us-west"))
 		if err != nil {
 			t.Fatal(err)

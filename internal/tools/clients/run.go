@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/internal/postgres"
 	"simulacrum/internal/process"
 	"simulacrum/scenarios"
 	"simulacrum/simtest/live"
@@ -56,7 +57,7 @@ func Run(ctx context.Context, c *Client, o Options) (*Report, error) {
 		if !named {
 			pkg = program
 		}
-		if _, err := exec.LookPath(program); err != nil {
+		if _, err := postgres.LookPath(program); err != nil {
 			return nil, &ErrMissing{program, pkg}
 		}
 	}

@@ -52,7 +52,7 @@ func runPsql(t *testing.T, file, url string) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	psql := exec.CommandContext(ctx, postgres.Psql(t), "-XAtq", "-f", "-", url)
+	psql := exec.CommandContext(ctx, postgres.Program(t, "psql"), "-XAtq", "-f", "-", url)
 	psql.Dir, psql.Stdin = t.TempDir(), bytes.NewReader(text)
 	psql.Env = append(os.Environ(), "URL="+url, "PATH="+filepath.Dir(psql.Path)+":"+os.Getenv("PATH"))
 	psql.WaitDelay = 10 * time.Second

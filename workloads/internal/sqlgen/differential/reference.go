@@ -2,9 +2,7 @@ package differential
 
 import (
 	"errors"
-	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"simulacrum/internal/postgres"
@@ -49,10 +47,6 @@ func StartPostgres() (ref *Reference, stop func(), err error) {
 		return nil, nil, err
 	}
 	name := "PostgreSQL " + server.Version()
-	if !strings.HasPrefix(server.Version(), "15.") {
-		server.Stop()
-		return nil, nil, fmt.Errorf("%w: found %s instead of 15", postgres.ErrUnavailable, name)
-	}
 	dial := func() (io.ReadWriteCloser, error) { return server.Dial(sessionLimit) }
 	return &Reference{Name: name, isPostgres: true, withDatabase: func(e *Episode, use func(func() (session, error)) error) error {
 		if err := execOnce(dial, "postgres", "CREATE DATABASE "+e.Database+" STRATEGY file_copy"); err != nil {
