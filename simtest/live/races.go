@@ -22,3 +22,10 @@ func (cfg Config) Upgraded() Config {
 	cfg.upgraded = true
 	return cfg
 }
+
+// Holding reports whether a hold is delaying a connection. A test can wait for that before it sends
+// the request that should overtake, instead of sleeping.
+func (s *Session) Holding() (holding bool) {
+	_ = s.between(func() { holding = s.v.Holding() }) // a session that has ended holds nothing
+	return holding
+}

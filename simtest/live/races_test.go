@@ -50,8 +50,8 @@ func registerTwice(t *testing.T, s *Session) {
 	const register = "INSERT INTO users SELECT 'ann' WHERE NOT EXISTS (SELECT FROM users WHERE name = 'ann')"
 	first := make(chan error, 1)
 	go func() { first <- send(register) }()
-	for held := false; len(first) == 0 && !held; time.Sleep(time.Millisecond) {
-		s.between(func() { held = s.v.Holding() })
+	for len(first) == 0 && !s.Holding() {
+		time.Sleep(time.Millisecond)
 	}
 	if err := errors.Join(send(register), <-first); err != nil {
 		t.Error(err)

@@ -5,9 +5,7 @@ package exec
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -37,7 +35,8 @@ func TestMain(m *testing.M) {
 	case len(os.Args) > 2 && os.Args[1] == "requests":
 		err = runRequests(os.Args[2:])
 	default:
-		os.Exit(m.Run())
+		defer serveHolds()()
+		m.Run()
 	}
 	if err != nil {
 		fmt.Println(err)
@@ -209,33 +208,40 @@ func TestChildrenAreKilled(t *testing.T) {
 		{"1s", "", run.ExitLiveness},
 		{"1m", fmt.Sprintf("kill -INT %d;", os.Getpid()), run.ExitStopped},
 	} {
-		dir := t.TempDir()
-		// The child keeps the pipe open for as long as it lives.
-		pipe := filepath.Join(dir, "pipe")
-		if err := syscall.Mkfifo(pipe, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		closed := make(chan error, 1)
-		go func() {
-			f, err := os.Open(pipe)
-			if err == nil {
-				_, err = io.ReadAll(f)
-				err = errors.Join(err, f.Close())
-			}
-			closed <- err
-		}()
-		script := fmt.Sprintf(`exec 3>%s; (trap '' TERM; exec sleep 60) & %s wait`, run.Quote(pipe), c.then)
-		code, printed := simulateExec(t, dir, "-timeout", c.timeout, "sh", "-c", script)
-		expect(t, code, c.code, printed)
-		select {
-		case err := <-closed:
-			if err != nil {
-				t.Error(err)
-			}
-		case <-time.After(20 * time.Second):
-			t.Errorf("with -timeout %s the command's child is still running", c.timeout)
+		// On a busy machine the timeout can expire before the command has a child, which tests nothing.
+		for started := false; !started && !t.Failed(); {
+			started = expectChildKilled(t, c.timeout, c.then, c.code)
 		}
 	}
+}
+
+// expectChildKilled runs a command that starts a child and then runs the shell code then. It checks
+// that the child does not survive, and reports whether it had started.
+func expectChildKilled(t *testing.T, timeout, then string, wantCode int) (started bool) {
+	dir := t.TempDir()
+	// The child keeps the pipe open for as long as it lives.
+	pipe := filepath.Join(dir, "pipe")
+	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	reader, err := syscall.Open(pipe, syscall.O_RDONLY|syscall.O_NONBLOCK|syscall.O_CLOEXEC, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer syscall.Close(reader)
+	script := fmt.Sprintf(`exec 3>%s; trap '' TERM; sleep 60 & trap - TERM; echo started >&3; %s wait`, run.Quote(pipe), then)
+	code, printed := simulateExec(t, dir, "-timeout", timeout, "sh", "-c", script)
+	expect(t, code, wantCode, printed)
+	// A read returns 0 once the pipe has no writer, and fails with EAGAIN until then.
+	for limit := time.Now().Add(20 * time.Second); time.Now().Before(limit); time.Sleep(time.Millisecond) {
+		n, _ := syscall.Read(reader, make([]byte, 16))
+		if n == 0 {
+			return started
+		}
+		started = started || n > 0
+	}
+	t.Errorf("with -timeout %s the command's child is still running", timeout)
+	return true
 }
 
 // A fault that is injected must not hide another that never is.

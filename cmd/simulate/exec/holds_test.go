@@ -13,7 +13,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -23,15 +22,12 @@ import (
 	"simulacrum/simtest/run"
 )
 
-// headStart is how long runRequests waits for a statement that may be held.
-const headStart = 100 * time.Millisecond
-
-// runRequests runs each request on its own connection, and starts the next when it has ended or is
-// held. Only a statement that begins with * is taken for held, and only if HOLDS is set, so a slow
-// machine cannot make requests overlap elsewhere.
+// runRequests runs each request on its own connection, and starts the next when it has ended, or
+// when a connection is held during one of its statements that begin with *.
 //
 // In a statement, $ is the request's last result. The statement "on time" fails a request that was
 // held, "in order" one that a later request has passed, and "current" such a one if its result is 0.
+// "after the first" waits until the first request has ended, unless that is held.
 func runRequests(requests []string) error {
 	ctx := context.Background()
 	conns, errs := make([]*pgconn.PgConn, len(requests)), make([]error, len(requests))
@@ -44,9 +40,14 @@ func runRequests(requests []string) error {
 	}
 	var running sync.WaitGroup
 	var lastEnded atomic.Int64
+	first, endFirst := context.WithCancel(ctx)
+	defer endFirst()
 	for i, request := range requests {
 		turn, startNext := context.WithCancel(ctx)
 		running.Go(func() {
+			if i == 0 {
+				defer endFirst()
+			}
 			defer startNext()
 			defer lastEnded.Store(int64(i))
 			last := ""
@@ -54,6 +55,9 @@ func runRequests(requests []string) error {
 				switch passed := lastEnded.Load() > int64(i); {
 				case sql == "on time" && turn.Err() != nil, sql == "in order" && passed, sql == "current" && passed && last == "0":
 					errs[i] = errors.Join(errs[i], errors.New("not ok 1 "+sql))
+				case sql == "after the first":
+					_, err := awaitHold(first.Done())
+					errs[i] = errors.Join(errs[i], err)
 				case sql != "on time" && sql != "in order" && sql != "current":
 					r := execMarked(conns[i], strings.ReplaceAll(sql, "$", last), startNext)
 					errs[i] = errors.Join(errs[i], r.Err)
@@ -69,23 +73,30 @@ func runRequests(requests []string) error {
 	return errors.Join(errs...)
 }
 
-// execMarked runs a statement of runRequests, and calls onHeld if it seems to be held.
-func execMarked(c *pgconn.PgConn, sql string, onHeld func()) *pgconn.Result {
+// execMarked runs a statement of runRequests. If that is marked, it calls onHeld when a hold begins.
+func execMarked(c *pgconn.PgConn, sql string, onHeld func()) (r *pgconn.Result) {
 	sql, marked := strings.CutPrefix(sql, "*")
-	if marked && os.Getenv("HOLDS") != "" {
-		defer time.AfterFunc(headStart, onHeld).Stop()
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		r = c.ExecParams(context.Background(), sql, nil, nil, nil, nil).Read()
+	}()
+	var held bool
+	var err error
+	if marked {
+		held, err = awaitHold(ended)
 	}
-	return c.ExecParams(context.Background(), sql, nil, nil, nil, nil).Read()
+	if held {
+		onHeld()
+	}
+	<-ended
+	r.Err = errors.Join(r.Err, err)
+	return r
 }
 
 // requests returns a shell command that creates the tables t and u, and calls runRequests.
 func requests(all ...string) string {
 	return script(createTable+"; CREATE TABLE u (n int)") + " && " + strings.Replace(script(all...), " script ", " requests ", 1)
-}
-
-// afterBaseline returns a shell command that sets HOLDS in all runs but the first, which has no faults.
-func afterBaseline(t *testing.T, command string) string {
-	return "mkdir " + run.Quote(filepath.Join(t.TempDir(), "baseline")) + " 2>/dev/null || export HOLDS=1; " + command
 }
 
 const (
@@ -116,13 +127,13 @@ var holdCases = []struct {
 	{"order by a sleep", requests("*SELECT n FROM t; in order", addOne), []string{holdAnswer, "-findings"}, run.ExitVacuous, []string{"no findings", "the whole request is late"}},
 	{"order of locks", requests("BEGIN; *LOCK TABLE t; in order; COMMIT", "BEGIN; LOCK t; COMMIT"),
 		[]string{`-fault=hold connections for exactly 500ms before "LOCK TABLE t"`, "-findings"}, run.ExitVacuous, []string{"no findings", "gets a lock first"}},
-	{"one bug at two places", "[ $SIMULATE_SEED = 3 ] && HOLDS=; " + requests(checkThenGo, checkThenGo) + " && " + script("assert SELECT n = 1 FROM t"),
+	{"one bug at two places", requests(checkThenGo, checkThenGo) + " && " + script("assert SELECT n = 1 FROM t"),
 		[]string{"-each-race", "-seeds=1-3"}, run.ExitSafety, []string{"1 finding in 2 runs\n"}},
-	{"hold that only time ends", requests("BEGIN; SELECT n FROM t; *INSERT INTO u SELECT n FROM t; COMMIT", addOne, "SELECT pg_sleep(0.3); "+addOne) + " && " + script("assert SELECT n < 2 FROM u"),
+	{"hold that only time ends", requests("BEGIN; SELECT n FROM t; *INSERT INTO u SELECT n FROM t; COMMIT", addOne, "after the first; "+addOne) + " && " + script("assert SELECT n < 2 FROM u"),
 		[]string{"-each-race", "-seeds=1-1", "-pairs=0"}, run.ExitSafety, []string{"for exactly 2s"}},
 	{"pair", requests("BEGIN; INSERT INTO u VALUES (1); *COMMIT", "BEGIN; SELECT count(*) FROM u; UPDATE t SET n = (SELECT count(*) FROM u) - $; COMMIT") + " && " + script("assert SELECT n = 0 FROM t"),
 		[]string{"-each-race", "-seeds=2-2"}, run.ExitSafety, []string{`then before "UPDATE t`}},
-	{"invariant that fails in a variant", requests("BEGIN; SELECT n FROM t; *INSERT INTO u SELECT n FROM t; COMMIT", addOne, "SELECT pg_sleep(0.3); "+addOne),
+	{"invariant that fails in a variant", requests("BEGIN; SELECT n FROM t; *INSERT INTO u SELECT n FROM t; COMMIT", addOne, "after the first; "+addOne),
 		[]string{"-each-race", "-seeds=1-1", "-pairs=0", "-always=SELECT 2 / (2 - n) > 0 FROM u"}, run.ExitUnknown, []string{"division by zero"}},
 	{"accepted", requests(overwrite), []string{"-each-race", "-seeds=3-3", "-accept=UPDATE t"}, run.ExitOK, nil},
 	{"doubtful", requests("BEGIN; SELECT n FROM t; UPDATE t SET n = n + 1 WHERE n < 5; COMMIT"), []string{"-each-race", "-seeds=3-3"}, run.ExitOK, []string{"1 doubtful race not counted"}},
@@ -137,11 +148,11 @@ func TestRacesOnBothBackEnds(t *testing.T) {
 	var running sync.WaitGroup
 	for i, c := range holdCases[:soak.Size(4, len(holdCases))] {
 		simulated := func(t *testing.T) {
-			code, printed := execOnOneNode(t, t.TempDir(), afterBaseline(t, c.command), c.flags...)
+			code, printed := execOnOneNode(t, t.TempDir(), c.command, c.flags...)
 			expect(t, code, c.code, printed, slices.Clone(c.want)...)
 		}
 		onServer := func(t *testing.T) {
-			code, printed := startServer(t).exec(t, afterBaseline(t, c.command), c.flags...)
+			code, printed := startServer(t).exec(t, c.command, c.flags...)
 			expect(t, code, c.code, printed, slices.Clone(c.want)...)
 		}
 		running.Go(func() {
@@ -161,7 +172,7 @@ func TestShrinkKeepsTheHold(t *testing.T) {
 	soak.Slow(t)
 	t.Parallel()
 	dir := t.TempDir()
-	code, printed := execOnOneNode(t, dir, afterBaseline(t, requests(overwrite, overwrite, "SELECT 1")), "-each-race", "-seeds=1-1", untilOvertaken)
+	code, printed := execOnOneNode(t, dir, requests(overwrite, strings.ReplaceAll(overwrite, "*", ""), "SELECT 1"), "-each-race", "-seeds=1-1", untilOvertaken)
 	expect(t, code, run.ExitSafety, printed, "lost update")
 	q := run.Request{Scenario: filepath.Join(dir, "exec", "each-race-1", live.ScenarioFile), Seed: 1}
 	losesUpdate := func(r *run.Result) bool {

@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"simulacrum/internal/app/suite"
+	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 )
@@ -31,5 +32,9 @@ func Main(c *output.Console, args []string) int {
 	signaled, restore := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer restore()
 	o.Simulator = o.cluster.Simulator()
+	o.ObserveRun = observeRun
 	return suite.Run(signaled, c, o.Config, args)
 }
+
+// observeRun is set only by tests.
+var observeRun func(suite.Target, []outside.FaultSpec) (done func())

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -19,42 +18,42 @@ import (
 )
 
 // depositTwice makes two deposits that read and then write. The second begins when the first has
-// ended, or has been delayed for half a second of virtual time. So only a hold makes them overlap.
-func depositTwice() error {
-	ctx, url := context.Background(), os.Getenv("DATABASE_URL")
-	deposit := func() error {
-		c, err := pgx.Connect(ctx, url)
+// ended or is held, so only a hold makes them overlap.
+func depositTwice() (err error) {
+	ctx := context.Background()
+	var conns [2]*pgx.Conn
+	for i := range conns {
+		conns[i], err = pgx.Connect(ctx, os.Getenv("DATABASE_URL"))
 		if err != nil {
 			return err
 		}
-		defer c.Close(ctx)
-		return pgx.BeginFunc(ctx, c, func(tx pgx.Tx) error {
-			var amount int
-			if err = tx.QueryRow(ctx, "SELECT amount FROM deposits WHERE id = $1", 0).Scan(&amount); err == nil {
-				_, err = tx.Exec(ctx, fmt.Sprint("UPDATE deposits SET amount = ", amount+1))
-			}
-			return err
-		})
+		defer conns[i].Close(ctx)
 	}
-	first := make(chan error, 1)
-	go func() { first <- deposit() }()
-	for len(first) == 0 {
-		time.Sleep(50 * time.Millisecond)
-		held, err := query(url, "SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query LIKE 'UPDATE%' AND query_start < now() - interval '0.5s'")
-		if err != nil {
-			return err
-		} else if held != "0" {
-			break
+	deposit := func(tx pgx.Tx) error {
+		var amount int
+		err := tx.QueryRow(ctx, "SELECT amount FROM deposits WHERE id = $1", 0).Scan(&amount)
+		if err == nil {
+			_, err = tx.Exec(ctx, fmt.Sprint("UPDATE deposits SET amount = ", amount+1))
 		}
+		return err
 	}
-	return errors.Join(deposit(), <-first)
+	var firstErr error
+	firstEnded := make(chan struct{})
+	go func() {
+		defer close(firstEnded)
+		firstErr = pgx.BeginFunc(ctx, conns[0], deposit)
+	}()
+	_, err = awaitHold(firstEnded)
+	secondErr := pgx.BeginFunc(ctx, conns[1], deposit)
+	<-firstEnded
+	return errors.Join(err, firstErr, secondErr)
 }
 
 func TestEachRaceFindsLostUpdate(t *testing.T) {
 	soak.Slow(t)
 	t.Parallel()
 	dir := t.TempDir()
-	code, printed := simulateExec(t, dir, walletArgs("twice", "-each-race", "-seeds", "1-1")...)
+	code, printed := simulateExec(t, dir, walletArgs("twice", "-each-race", "-seeds", "1-1", untilOvertaken)...)
 	expect(t, code, run.ExitSafety, printed, "held at 2 places", "lost update: SELECT amount FROM deposits WHERE id = ?; UPDATE deposits SET amount = ?",
 		"UPDATE deposits SET amount = 6", "Under SERIALIZABLE the race disappears", "1 transaction ended with 40001")
 

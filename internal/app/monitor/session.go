@@ -137,6 +137,13 @@ func (s *Session) Fault(text string) error {
 	return nil
 }
 
+// Holding reports whether a fault is delaying a connection.
+func (s *Session) Holding() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.races.Holding()
+}
+
 // LastDisruption returns when a fault last failed a request or closed a connection, or 0.
 func (s *Session) LastDisruption() time.Duration {
 	s.mu.Lock()

@@ -29,6 +29,8 @@ type Target interface {
 	Fault(text string) error
 	// StopCounting returns an error if the database has halted.
 	StopCounting() error
+	// Holding reports whether a hold is delaying a connection.
+	Holding() bool
 	// LastDisruption returns when a client last lost its connection or received an error that a fault
 	// can cause, or 0.
 	LastDisruption() time.Duration

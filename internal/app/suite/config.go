@@ -43,6 +43,9 @@ type Config struct {
 	Findings bool     // a run does not fail if an injected error only reached the caller
 	Accept   []string // regular expressions for the names of harmless races and duplicate commits
 
+	// ObserveRun, if set, is called before a run's command starts, and done after it has ended.
+	ObserveRun func(Target, []outside.FaultSpec) (done func())
+
 	Sweep flags.Options // seeds, jobs, budget and output
 }
 

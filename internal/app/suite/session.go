@@ -155,6 +155,10 @@ func (t *trial) arm(db Target) (*inject.Counts, error) {
 // command was last disrupted.
 func (s *session) execute(ctx context.Context, db database) (lastDisruption time.Duration, err error) {
 	t := s.trial
+	if t.config.ObserveRun != nil {
+		done := t.config.ObserveRun(db, t.faults)
+		defer done()
+	}
 	counts, err := t.arm(db)
 	if err != nil {
 		return 0, err
