@@ -1,6 +1,7 @@
 package differential
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -34,18 +35,30 @@ func (w *workload) Check(_ *history.History, ctx driver.Context) []checker.Verdi
 	return []checker.Verdict{v}
 }
 
+// compare judges the run by PostgreSQL 15 and the built-in reference, or by the latter alone if that
+// version is not installed.
 func (w *workload) compare(excuses *excuse.Ledger) checker.Verdict {
 	pg, stop, err := StartPostgres()
 	switch {
 	case errors.Is(err, postgres.ErrUnavailable):
-		v := w.judge(excuses, w.builtIn)
-		v.Summary += "; " + err.Error()
-		return v
+		return withoutPostgres(w.judge(excuses, w.builtIn), err)
 	case err != nil:
 		return checker.Verdict{Check: name, Valid: checker.Unknown, Summary: "PostgreSQL did not start: " + err.Error()}
 	}
 	defer stop()
 	return w.judge(excuses, pg, w.builtIn)
+}
+
+// withoutPostgres adds to a verdict why only the built-in reference has judged. That shares code with
+// the database, so a pass also gets a warning, which a sweep prints too.
+func withoutPostgres(v checker.Verdict, reason error) checker.Verdict {
+	note := "only the built-in reference has judged, because " + reason.Error()
+	v.Summary += " (" + note + ")" // in parentheses, it is no part of a failure's signature
+	if v.Valid == checker.OK {
+		v.Sensitivity = cmp.Or(v.Sensitivity, &checker.Sensitivity{})
+		v.Sensitivity.Warning = note
+	}
+	return v
 }
 
 // judge replays the episodes of the run, and notes the statement that differs.
