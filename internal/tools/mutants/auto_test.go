@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"simulacrum/internal/soak"
 )
@@ -144,6 +145,7 @@ func TestZero(t *testing.T) {
 
 import (
 	"testing"
+	"time"
 
 	"fake/rules"
 )
@@ -189,6 +191,15 @@ func TestCaller(t *testing.T) {
 	made := l.runs()
 	if _, table, _ := strings.Cut(out, "\nid "); !strings.HasSuffix(measure(), table) || l.runs() != made {
 		t.Errorf("the stored scores were not reused: %d more runs", l.runs()-made)
+	}
+}
+
+func TestHangOnBusyMachine(t *testing.T) {
+	slow := timedTest{wall: time.Second, cpu: 20 * time.Millisecond}
+	for cpu, want := range map[time.Duration]bool{30 * time.Millisecond: false, 200 * time.Millisecond: true} {
+		if got := slow.isKill(testResult{hung: true, cpu: cpu}, 2*time.Second); got != want {
+			t.Errorf("a timeout after %v of processor time: got %t, want %t", cpu, got, want)
+		}
 	}
 }
 

@@ -76,9 +76,9 @@
 // survivors have tests. Rules of replicas and of evaluation need -tests db/server,db/store.
 //
 // A failure kills a mutant only if the mutated code was executed. A hang counts if -timeout is ten
-// times the unpatched duration, and more than 3 GiB of heap counts as a crash. A survivor that was
-// never executed lacks a test or a scenario. Any other lacks a check, or changes no behaviour. The
-// patches are written to the folder auto below -out.
+// times the unpatched duration, or if a test has used ten times its processor time. More than 3 GiB
+// of heap counts as a crash. A survivor that was never executed lacks a test or a scenario. Any other
+// lacks a check, or changes no behaviour. The patches are written to the folder auto below -out.
 //
 // # Measuring -search and -explain
 //

@@ -20,6 +20,9 @@ const hangFactor = 10
 // minTestLimit is added to the time limit of every test, for the start of its process.
 const minTestLimit = 10 * time.Second
 
+// minTestCPU is the resolution with which some systems measure processor time.
+const minTestCPU = 10 * time.Millisecond
+
 // suite is the test binary of one package in the switched build. Each test runs in its own process,
 // the fastest first, so that most mutants cost only a few short tests.
 type suite struct {
@@ -29,9 +32,18 @@ type suite struct {
 }
 
 type timedTest struct {
-	name    string
-	wall    time.Duration
-	entered []string // the mutants whose functions it calls; it cannot kill others
+	name      string
+	wall, cpu time.Duration
+	entered   []string // the mutants whose functions it calls; it cannot kill others
+}
+
+// isKill reports whether the result of the test with a mutant, and with a time limit, kills that. On a
+// busy machine the test may have been slow without the mutant, but processor time still shows a loop.
+func (t timedTest) isKill(r testResult, limit time.Duration) bool {
+	if !r.hung {
+		return r.failed
+	}
+	return hangFactor*t.wall <= limit || hangFactor*max(t.cpu, minTestCPU) <= r.cpu
 }
 
 // testResult is the outcome of one test's process.
@@ -62,7 +74,7 @@ func (l *Lab) suiteOf(pkg string) (*suite, error) {
 		case r.failed || r.hung:
 			l.unusable = append(l.unusable, pkg+" "+name)
 		default:
-			s.tests = append(s.tests, timedTest{name, r.wall, r.entered})
+			s.tests = append(s.tests, timedTest{name, r.wall, r.cpu, r.entered})
 		}
 	}
 	slices.SortStableFunc(s.tests, func(a, b timedTest) int { return cmp.Compare(a.wall, b.wall) })
@@ -145,7 +157,7 @@ func (l *Lab) runSuite(s *Score, pkg string) error {
 			continue
 		}
 		s.ExecutingTests++
-		if r.failed || r.hung && hangFactor*t.wall <= limit {
+		if t.isKill(r, limit) {
 			s.Failed = append(s.Failed, FailedTest{Package: pkg, Name: t.name, Hung: r.hung})
 			return nil
 		}
