@@ -71,7 +71,7 @@ func TestInterruptedShard(t *testing.T) {
 			if err := self.Signal(syscall.SIGTERM); err != nil {
 				t.Error(err)
 			}
-			time.Sleep(time.Second) // a long run
+			<-t.Context().Done() // a long run
 		}
 	}
 	code := a.run([]string{"-scenario", "calm", "-seeds", "1-9", "-jobs", "1", "-shard", "0/1", "-out", t.TempDir()})

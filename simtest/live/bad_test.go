@@ -192,7 +192,12 @@ func TestBadClients(t *testing.T) {
 					t.Errorf("a cancel request is answered")
 				}
 			}
-			time.Sleep(100 * time.Millisecond)
+			// A cancel request has no effect on a statement that has not begun.
+			for waiting := false; !waiting; {
+				if err := good.QueryRow(ctx, "SELECT count(*) > 0 FROM pg_locks WHERE NOT granted").Scan(&waiting); err != nil {
+					t.Fatal(err)
+				}
+			}
 			ask([]byte("????"))
 			select {
 			case err := <-ended:

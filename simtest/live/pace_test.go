@@ -41,7 +41,9 @@ func TestFastWhileOneThinks(t *testing.T) {
 		exec(c[1], "UPDATE t SET b = 2")
 		close(waited)
 	}()
-	before, wall := s.Now(), time.Now()
+	// The wall clock is read first and last, so a delay between two readings cannot fail the test.
+	wall := time.Now()
+	before := s.Now()
 	time.Sleep(300 * time.Millisecond)
 	if virtual, real := s.Now()-before, time.Since(wall); virtual > real+catchUp {
 		t.Errorf("%v have passed in %v", virtual, real)

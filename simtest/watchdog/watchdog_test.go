@@ -47,8 +47,13 @@ func TestReportsStackOfBusyLoop(t *testing.T) {
 
 func TestInterruptShortensLimit(t *testing.T) {
 	soak.Slow(t)
-	timer := time.AfterFunc(1500*time.Millisecond, Interrupt)
-	defer timer.Stop()
+	// Interrupt affects only an event that the watchdog has already seen, so it is repeated.
+	ctx := t.Context()
+	go func() {
+		for ; ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
+			Interrupt()
+		}
+	}()
 	if r := stuckReport(time.Hour, inTask); r.Stack == "" {
 		t.Error("no report after Interrupt")
 	}

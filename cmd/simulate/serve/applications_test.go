@@ -32,7 +32,7 @@ var otherAnswers = map[string][]string{
 var (
 	// remark matches the lines of psql that the answers leave out.
 	remark   = regexp.MustCompile(`^((NOTICE|HINT|DETAIL|LINE \d+):| *\^?$)`)
-	location = regexp.MustCompile(`^psql:\S+ `)
+	location = regexp.MustCompile(`^psql:.*?:\d+: `)
 )
 
 // postgresAnswer returns the lines that the comment of an input gives for PostgreSQL.
@@ -86,7 +86,9 @@ func runPsql(t *testing.T, url string, args ...string) (lines []string) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, postgres.Program(t, "psql"), slices.Concat([]string{"-XAtq"}, args, []string{url})...)
-	cmd.Env = append(os.Environ(), "URL="+url)
+	// Scripts start a second psql, and signal to it by files.
+	cmd.Env = append(os.Environ(), "URL="+url, "PATH="+filepath.Dir(cmd.Path)+":"+os.Getenv("PATH"))
+	cmd.Dir = t.TempDir()
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("psql: %v\n%s", err, out)
@@ -123,6 +125,10 @@ func TestKnownApplicationFaults(t *testing.T) {
 			want, same := otherAnswers[number], strings.HasPrefix
 			if want == nil {
 				want, same = postgresAnswer(string(text)), func(got, want string) bool { return got == want }
+			}
+			file, err := filepath.Abs(file)
+			if err != nil {
+				t.Fatal(err)
 			}
 			if got := runPsql(t, server+"d"+number, "-f", file); !slices.EqualFunc(got, want, same) {
 				t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))

@@ -6,9 +6,9 @@ CREATE TABLE errors (id int PRIMARY KEY, n int);
 INSERT INTO errors VALUES (1, 0), (2, 0);
 BEGIN;
 UPDATE errors SET n = n + 1 WHERE id = 1;
-\! psql -XAtq -v VERBOSITY=sqlstate "$URL" -c BEGIN -c 'UPDATE errors SET n = n + 1 WHERE id = 2' -c 'UPDATE errors SET n = n + 1 WHERE id = 1' -c COMMIT &
-\! sleep 2
+\! (psql -XAtq -v VERBOSITY=sqlstate "$URL" -c BEGIN -c 'UPDATE errors SET n = n + 1 WHERE id = 2' -c 'UPDATE errors SET n = n + 1 WHERE id = 1' -c COMMIT; touch ended) &
+\! until psql -XAtq "$URL" -c 'SELECT granted FROM pg_locks' | grep -q f; do sleep 0.05; done
 UPDATE errors SET n = n + 1 WHERE id = 2;
 COMMIT;
-\! sleep 2
+\! until [ -e ended ]; do sleep 0.05; done
 SELECT sum(n) FROM errors;
