@@ -14,8 +14,8 @@ import (
 // TestTables prints results of a real PostgreSQL as psql does, and compares.
 func TestTables(t *testing.T) {
 	soak.Slow(t)
-	psql := postgres.Program(t, "psql")
-	server := postgres.StartAny(t)
+	psql := postgres.ReferenceProgram(t, "psql")
+	server := postgres.Start(t)
 	c, err := server.Connect("postgres", "root")
 	if err != nil {
 		t.Fatal(err)
