@@ -25,14 +25,14 @@ const (
 func init() {
 	define(SlowDisk, definition{
 		name: "disk-slow", family: Disk, params: "factor", needs: "factor", lasting: true, nodes: true,
-		doc:  "disk operations are slower by a factor",
+		doc:  "syncs are slower by a factor; reads and writes are not",
 		draw: drawFactor(slowDiskFactors...), weight: 1,
 		apply: onDisks(DiskSlow), cost: slowdown(hopelessDisk),
 		evidence: eachEndpoint,
 	})
 	define(StallDisk, definition{
 		name: "disk-stall", family: Disk, lasting: true, nodes: true,
-		doc:  "no disk operation completes until the fault ends",
+		doc:  "no sync completes until the fault ends; reads and writes continue",
 		draw: (*swarm).victims, weight: 1,
 		apply: onDisks(DiskStall), cost: unresponsive,
 		evidence: eachEndpoint,

@@ -51,7 +51,7 @@ func Models() []Model {
 		{"total-queue", "every enqueued element is dequeued, and no other; in any order, possibly twice", history.Queues, []history.F{app, deq}, judgeTotalQueue},
 		{"fifo-queue", "a linearizable queue: first in, first out", history.Queues, []history.F{app, deq}, judgeQueue},
 		{"comments", "a read that sees a write sees all writes that ended before that write began", history.Sets, []history.F{r, w, add}, judgeComments},
-		{"sequential", "a read that sees a later subkey sees the earlier ones", history.Sequences, []history.F{r, w, scan}, judgeSequential},
+		{"sequential", "a client writes the parts (subkeys) of a key in order; no read sees a gap in them", history.Sequences, []history.F{r, w, scan}, judgeSequential},
 		{"monotonic", "values increase with their timestamps in the last read, none lost or duplicated", history.Rising, []history.F{r, w, add}, judgeMonotonic},
 		{"watch", "watchers receive changes in revision order, without gaps (jsonl only)", history.Registers, []history.F{r, w, del}, judgeWatches},
 		{"lease", "leases last for their TTL, and their keys are deleted with them (jsonl only)", history.Registers, []history.F{r, w, add, del}, judgeLeases},

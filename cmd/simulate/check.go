@@ -46,9 +46,10 @@ Each field, line and flag is used or named after "ignored:". One that would be i
 but could change the verdict is an error. Independent objects have a :key, or values of
 the form [key value].
 
-In a run's history each model checks its own keys: register, counter and set those of
-the default workload. Whether clocks exceeded their maximum offset is read from the
-results.json next to the history, or set with -skewed.
+A history that simulate wrote can mix several kinds of keys. The default workload, for
+example, has registers, counters and sets. A model then checks only the keys of its kind.
+Whether clocks exceeded their maximum offset is read from the results.json next to the
+history, or set with -skewed.
 
 exit codes: 0 ok, 1 internal error, 2 usage, 3 violation, 6 unknown, 7 vacuous (too few
             operations to check); with several files the most severe counts: 3, then 2

@@ -93,7 +93,7 @@ func catalogTable(t *testing.T, topic, column string) string {
 
 // exitMeanings explain the outcomes of run.Outcomes.
 var exitMeanings = map[int]string{
-	run.ExitOK:               "All checks passed, and the run did all that the scenario asked for.",
+	run.ExitOK:               "All checks passed. A warning names anything that the scenario asked for and this run did not do.",
 	run.ExitInternal:         "The simulator or a checker has a bug.",
 	run.ExitUsage:            "A flag or an input file is wrong.",
 	run.ExitSafety:           "Something wrong happened, such as a lost write, a stale read or a panic.",

@@ -124,7 +124,7 @@ func flagsInto(o *Options) *flag.FlagSet {
 	f.StringVar(&o.Out, "out", "", "`folder` for the run's files (default simulate-out)")
 	f.BoolVar(&o.JSON, "json", false, "print results as JSON; a sweep prints one line for each run, but with 10,000 runs or more only the first failure of each check")
 	f.BoolVar(&o.Details, "details", false, "print the topology, every fault and every check of a run, or all that a sweep never reached, instead of the summary")
-	f.BoolVar(&o.Verbose, "v", false, "log events to stderr as they happen")
+	f.BoolVar(&o.Verbose, "v", false, "log to stderr during the run, and write every event to trace.txt")
 	f.Func("jobs", "`runs` at the same time in a sweep, -shrink or -explain (default: as many as there are CPUs); 0 only lists the missing runs", func(s string) (err error) {
 		o.Jobs, err = strconv.Atoi(s)
 		return err
