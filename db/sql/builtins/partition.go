@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+	"strings"
 
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
@@ -110,8 +111,9 @@ func lookup3(data []byte, seed uint64) uint64 {
 }
 
 // catalogRows returns a set-returning function whose rows the catalog computes, as a tuple of tuples.
-func catalogRows(name, columns string) set {
-	return set{name + "(regclass)", columns, func(c *scalar.Context, a []types.Datum) (rows, error) {
+func catalogRows(signature, columns string) set {
+	name, _, _ := strings.Cut(signature, "(")
+	return set{signature, columns, func(c *scalar.Context, a []types.Datum) (rows, error) {
 		d, err := fromCatalog(name)(c, a)
 		if err != nil {
 			return nil, err

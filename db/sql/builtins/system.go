@@ -211,8 +211,11 @@ func countNulls(null bool) evalFunc {
 // addCatalog has the functions that the session answers from descriptors.
 func addCatalog(b *tables) {
 	b.registerTextHashes()
-	b.registerSets([]set{catalogRows("pg_partition_ancestors", "relid regclass"),
-		catalogRows("pg_partition_tree", "relid regclass, parentrelid regclass, isleaf bool, level int")})
+	b.registerSets([]set{
+		catalogRows("pg_partition_ancestors(regclass)", "relid regclass"),
+		catalogRows("pg_partition_tree(regclass)", "relid regclass, parentrelid regclass, isleaf bool, level int"),
+		catalogRows("pg_available_extensions()", "name name, default_version text, comment text"),
+	})
 	for _, sig := range []string{
 		"?format_type(oid, int) text", "pg_get_expr(text, oid) text", "pg_get_expr(text, oid, bool) text", "pg_get_indexdef(oid) text", "pg_get_indexdef(oid, int, bool) text",
 		"pg_get_constraintdef(oid) text", "pg_get_constraintdef(oid, bool) text", "pg_get_viewdef(oid) text", "pg_get_viewdef(oid, bool) text", "pg_get_userbyid(oid) text",

@@ -29,7 +29,7 @@ var missingFunctions = strings.Fields(`
 	npoints numeric_div_trunc numeric_exp numeric_inc numeric_ln numeric_log numeric_sqrt
 	nummultirange oidvectortypes parse_ident path pclose
 	pg_available_extension_versions
-	pg_available_extensions pg_backup_start pg_backup_stop
+	pg_backup_start pg_backup_stop
 	pg_collation_actual_version pg_column_compression pg_conf_load_time pg_config
 	pg_control_checkpoint pg_control_init pg_control_recovery pg_control_system
 	pg_copy_logical_replication_slot pg_copy_physical_replication_slot

@@ -207,6 +207,7 @@ var variables = []variable{
 	{name: "transaction_isolation", initial: "serializable", setMode: setIsolationMode, show: func(s *Session) string { return s.shownIsolation(s.Modes().isolation) }},
 	{name: "transaction_priority", readOnly: true, show: func(s *Session) string { return s.Modes().Priority }},
 	{name: "transaction_read_only", setMode: boolMode("transaction_read_only", (*Session).setReadOnly), show: func(s *Session) string { return onOff(s.Modes().ReadOnly) }},
+	only("transaction_timeout", "0"), // dumps set it since version 17
 	ignored("vectorize", "auto", oneOf(nil, "auto", "on", "off", "201auto", "experimental_on", "experimental_always")),
 	ignored("vectorize_row_count_threshold", "1000", checkInteger(0, 1<<62)),
 	{name: "work_mem", initial: "64MB", apply: size(1<<10, 64<<10, func(s *Session, n int64) { s.WorkMem = n })},

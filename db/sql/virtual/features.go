@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"simulacrum/db/sql/schema"
+	"simulacrum/db/sql/types"
 )
 
 // featureTables are tables of pg_catalog that pg_dump and schema tools read. Those of features
@@ -57,6 +58,15 @@ func pgAvailableExtensions(w *writer) {
 		}
 		w.add("name", a.Name, "default_version", a.Version, "installed_version", some(installed), "comment", a.Comment)
 	}
+}
+
+// availableExtensions returns the rows of pg_available_extensions(), which psql 18 calls for \dx.
+func availableExtensions(*Source, []types.Datum) (types.Datum, error) {
+	var rows []types.Datum
+	for _, a := range schema.AvailableExtensions() {
+		rows = append(rows, types.NewTuple(types.String(a.Name), types.String(a.Version), types.String(a.Comment)))
+	}
+	return types.NewTuple(rows...), nil
 }
 
 // extensionComments adds the rows of pg_description for extensions.

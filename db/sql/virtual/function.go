@@ -68,7 +68,7 @@ func lookups() map[string]function {
 		"pg_relation_is_updatable": always(types.Int(28)), "pg_column_is_updatable": always(types.Bool(true)), "pg_get_partkeydef": ofTable((*Source).partitionKey),
 		"pg_get_ruledef": always(nil), "pg_get_triggerdef": triggerDefinition, "pg_relation_is_publishable": always(types.Bool(true)),
 		"pg_partition_ancestors": partitionAncestors, "pg_partition_root": partitionRoot, "pg_partition_tree": partitionTree,
-		"pg_get_partition_constraintdef": ofTable((*Source).partitionConstraint),
+		"pg_get_partition_constraintdef": ofTable((*Source).partitionConstraint), "pg_available_extensions": availableExtensions,
 		"pg_size_pretty": func(_ *Source, a []types.Datum) (types.Datum, error) {
 			return types.String(pretty(int64(a[0].(types.Int)))), nil
 		},

@@ -88,6 +88,21 @@ func TestEveryTable(t *testing.T) {
 	}
 }
 
+// The clients of PostgreSQL 18 send these statements to a server of any version.
+func TestStatementsOfNewerClients(t *testing.T) {
+	c := newClient(t)
+	if _, err := c.query("SET transaction_timeout = 0"); err != nil {
+		t.Errorf("the start of a dump: %v", err)
+	}
+	if _, err := c.query("SET transaction_timeout = 100"); sqlstate.CodeOf(err) != sqlstate.FeatureNotSupported {
+		t.Errorf("a timeout that would have no effect: got %v, want 0A000", err)
+	}
+	got, err := c.query("SELECT * FROM pg_catalog.pg_available_extensions() ae(name, default_version, comment) WHERE name = 'plpgsql'")
+	if err != nil || len(got) != 1 || strings.Join(got[0], "|") != "plpgsql|1.0|PL/pgSQL procedural language" {
+		t.Errorf(`the function behind \dx: got %q, %v`, got, err)
+	}
+}
+
 // queries are the texts between the lines of asterisks that psql -E prints. Since version 17
 // those lines are comments.
 var queries = regexp.MustCompile(`(?s)\*+ QUERY \*+/?\n(.*?)\n/?\*+`)

@@ -2,8 +2,14 @@
 # Loads one schema into the server and into a real PostgreSQL, and restores the dump of each into the other.
 . "$(dirname "$0")/../lib.sh"
 set -o pipefail
-compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || debs postgresql
-bin=$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1)
+# pg_dump needs a server of its own version or an older one, and its output needs one at least as new.
+if command -v initdb >/dev/null; then
+	bin=$(dirname "$(readlink -f "$(command -v initdb)")")
+else
+	compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || debs postgresql
+	bin=$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1)
+fi
+PATH=$bin:$PATH
 dir=$(mktemp -d)
 cd "$dir"
 run=()
