@@ -220,16 +220,36 @@ func (a *analysis) refuted(g *csr, p *problem, sets [][]polygraph.Choice) {
 	hops[0], hops[main] = hops[main], hops[0]
 	a.tellCycle(hops[0], all[0])
 	x := &a.found[len(a.found)-1]
-	if len(all) == 1 {
-		return
+	if len(all) > 1 {
+		x.Cases = all
+		var b strings.Builder
+		b.WriteString("\n  No other order of the writes is possible either:")
+		for _, c := range all[1:] {
+			b.WriteString("\n    " + c.brief())
+		}
+		x.Text += b.String()
 	}
-	x.Cases = all
-	var b strings.Builder
-	b.WriteString("\n  No other order of the writes is possible either:")
-	for _, c := range all[1:] {
-		b.WriteString("\n    " + c.brief())
+	a.listUnrecorded(x, all)
+}
+
+// listUnrecorded adds to an anomaly the assumed writers that its cases name outside of the first
+// cycle. They are not in the history, so a reader could not look them up.
+func (a *analysis) listUnrecorded(x *Anomaly, cases []*Cycle) {
+	var named []int
+	for _, c := range cases {
+		for _, g := range c.Given {
+			named = append(named, g.First, g.Then)
+		}
+		for _, e := range c.Edges {
+			named = append(named, e.From)
+		}
 	}
-	x.Text += b.String()
+	for _, id := range named {
+		if op := a.op(id); op != nil && op.Client == Unrecorded && !slices.Contains(x.Ops, id) {
+			x.Ops = append(x.Ops, id)
+			x.Text += fmt.Sprintf("\n  %s: %s", tn(id), title(op))
+		}
+	}
 }
 
 // assumes says what a cycle assumes: "if T1 wrote x before T2".

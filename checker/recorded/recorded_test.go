@@ -66,6 +66,9 @@ func judge(model string, text []byte, o Options) ([]checker.Verdict, error) {
 // whether the history is whole, what is asked of it and whether clocks were astray.
 func TestVerdicts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
+		if strings.HasSuffix(path, ".fail") {
+			return // rapid stores the case of a failed property here
+		}
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			o := Options{Partial: !d.HasArg("whole"), NoRealTime: d.HasArg("serializable"), Skewed: d.HasArg("skewed")}
 			d.MaybeScanArgs(t, "steps", &o.Steps)
