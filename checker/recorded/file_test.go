@@ -108,7 +108,8 @@ func (e *endless) Read(b []byte) (int, error) {
 // What is no history by its size is refused early: not after all of it was read.
 func TestOpenLimits(t *testing.T) {
 	soak.Slow(t)
-	bomb := packed(t, strings.Repeat(oneWrite+strings.Repeat(" ", 30<<20), 3), byGzip)
+	// gzip expands about 1,000 times at most, which is the limit, and exceeds it only in some releases of Go.
+	bomb := packed(t, strings.Repeat(oneWrite+strings.Repeat(" ", 30<<20), 3), byZstd)
 	for name, c := range map[string]struct {
 		in   io.Reader
 		want string
