@@ -172,7 +172,9 @@ func TestShrinkKeepsTheHold(t *testing.T) {
 	soak.Slow(t)
 	t.Parallel()
 	dir := t.TempDir()
-	code, printed := execOnOneNode(t, dir, requests(overwrite, strings.ReplaceAll(overwrite, "*", ""), "SELECT 1"), "-each-race", "-seeds=1-1", untilOvertaken)
+	// The sleep takes virtual time. Without the hold, the first request ends during it on any machine.
+	late := "SELECT pg_sleep(0.1); " + strings.ReplaceAll(overwrite, "*", "")
+	code, printed := execOnOneNode(t, dir, requests(overwrite, late, "SELECT 1"), "-each-race", "-seeds=1-1", untilOvertaken)
 	expect(t, code, run.ExitSafety, printed, "lost update")
 	q := run.Request{Scenario: filepath.Join(dir, "exec", "each-race-1", live.ScenarioFile), Seed: 1}
 	losesUpdate := func(r *run.Result) bool {
