@@ -38,6 +38,10 @@ func raceEdits() []edit {
 	for _, name := range []string{"Read", "Write", "Pread", "Pwrite"} {
 		all = append(all, rename("syscall/fs_wasip1.go", name, "simUnchecked"+name))
 	}
+	// The wrappers of these have a directive of their own, and the compiler refuses a second one.
+	for _, name := range []string{"SwapUintptr", "CompareAndSwapUintptr", "StoreUintptr"} {
+		all = append(all, replace("sync/atomic/doc.go", "//go:linknamestd "+name+"\n", "\n").since(go127))
+	}
 	for _, f := range atomicFuncs() {
 		if f.hasPoint() {
 			all = append(all, replace(f.file(), f.wrapper(), f.raceWrapper()))
