@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sort"
+	"strconv"
 	"strings"
 
 	"github.com/tetratelabs/wazero/api"
@@ -227,11 +228,34 @@ func (t lineTable) describe(fn, block, name uint64) string {
 
 // funcName returns the name at an offset as Go's tracebacks print it, without type arguments.
 func (t lineTable) funcName(offset uint64) string {
-	name := t.text(t.section(headerNames) + offset)
-	if open, end := strings.IndexByte(name, '['), strings.LastIndexByte(name, ']'); 0 <= open && open < end {
-		return name[:open] + "[...]" + name[end+1:]
+	return withoutTypeArguments(t.text(t.section(headerNames) + offset))
+}
+
+// withoutTypeArguments replaces each list of type arguments in a function's name by "[...]". Since
+// Go 1.27, a method can have a list besides that of its receiver.
+func withoutTypeArguments(name string) string {
+	if !strings.Contains(name, "[") {
+		return name
 	}
-	return name
+	var short []byte
+	depth := 0
+	for i := 0; i < len(name); i++ {
+		switch c := name[i]; {
+		case c == '"': // the tag of a field may contain brackets
+			tag, _ := strconv.QuotedPrefix(name[i:])
+			i += max(len(tag)-1, 0)
+		case c == '[':
+			if depth == 0 {
+				short = append(short, "[...]"...)
+			}
+			depth++
+		case c == ']':
+			depth--
+		case depth == 0:
+			short = append(short, c)
+		}
+	}
+	return string(short)
 }
 
 // splitFrame returns the function of a frame, and its file with the line.

@@ -2,7 +2,6 @@ package gotest
 
 import (
 	"go/ast"
-	"go/parser"
 	"go/token"
 	"os"
 	"path/filepath"
@@ -10,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"simulacrum/internal/source"
 	"simulacrum/simtest/program"
 )
 
@@ -86,7 +86,7 @@ func (x *sourceIndex) load(dir string) definitions {
 		if filepath.Ext(name) != ".go" {
 			continue
 		}
-		file, err := parser.ParseFile(x.positions, name, nil, parser.SkipObjectResolution)
+		file, err := source.ParseGuestFile(x.positions, name, nil)
 		if err != nil {
 			continue
 		}

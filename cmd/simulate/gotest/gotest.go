@@ -87,6 +87,7 @@ type tester struct {
 // test builds and runs one package, and prints its result as go test does.
 func (t *tester) test(pkg, module string) error {
 	p := newPrinter(t.options, t.console, pkg)
+	p.module = module
 	dir, err := t.build(pkg, module)
 	if err == nil {
 		err = t.sweep(p, module, dir)

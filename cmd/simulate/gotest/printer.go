@@ -3,13 +3,17 @@ package gotest
 import (
 	"bytes"
 	"fmt"
+	"go/version"
 	"io"
+	"os"
 	"os/exec"
 	"strings"
 
+	"simulacrum/internal/buildinfo"
 	"simulacrum/internal/status"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/program"
+	"simulacrum/simtest/program/build"
 	"simulacrum/simtest/run"
 )
 
@@ -21,6 +25,7 @@ type printer struct {
 	*options
 	console *output.Console
 	pkg     string
+	module  string // the file of the compiled tests
 	text    io.Writer
 	printed map[string]bool // findings that later seeds do not repeat
 
@@ -180,9 +185,19 @@ func (p *printer) flush() error {
 	}
 	importPath, _, _ := strings.Cut(p.pkg, "@")
 	c := exec.Command("go", "tool", "test2json", "-t", "-p", importPath)
+	c.Env = append(os.Environ(), toolchainSetting(buildinfo.GuestToolchain(p.module), build.GoVersion())...)
 	c.Stdin, c.Stdout, c.Stderr = io.MultiReader(bytes.NewReader(p.shown), &p.buffer), p.console.Out, p.console.Err
 	if err := c.Run(); err != nil {
 		return fmt.Errorf("go tool test2json: %w", err)
+	}
+	return nil
+}
+
+// toolchainSetting returns the environment in which the go command has a test2json that is at least
+// as new as the guest. New releases of package testing print markers that older ones do not know.
+func toolchainSetting(guest, installed string) []string {
+	if version.Compare(version.Lang(guest), version.Lang(installed)) > 0 {
+		return []string{"GOTOOLCHAIN=" + guest}
 	}
 	return nil
 }

@@ -3,13 +3,14 @@ package build
 import (
 	"errors"
 	"go/ast"
-	"go/parser"
 	"go/token"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+
+	"simulacrum/internal/source"
 )
 
 // assertPackage is the package of the Antithesis SDK that has the assertions.
@@ -39,8 +40,8 @@ func (c *compilation) appendAssertions(file string) error {
 		var sources []*ast.File
 		for _, name := range p.GoFiles {
 			// A file that only the overlay has is ours, and contains no assertions.
-			if source, err := parser.ParseFile(token.NewFileSet(), filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution); err == nil {
-				sources = append(sources, source)
+			if parsed, err := source.ParseGuestFile(token.NewFileSet(), filepath.Join(p.Dir, name), nil); err == nil {
+				sources = append(sources, parsed)
 			} else if !errors.Is(err, os.ErrNotExist) {
 				return err
 			}

@@ -75,7 +75,7 @@ func (p Program) build(c *compilation) error {
 	}
 	name, library := "std", overlay.Standard
 	if p.Race {
-		name, library = "std-race", overlay.StandardWithRace
+		name, library = "std-race", standardWithRace
 	}
 	replaced, err := g.prepareToolchain(name, library, p.Log)
 	if err != nil {

@@ -49,6 +49,8 @@ type module struct {
 	Path, Version, Dir string
 }
 
+func (c *compilation) fileTags() fileTags { return fileTags{user: c.tags, goVersion: c.version} }
+
 func (c *compilation) compile() error {
 	known, err := overlay.Libraries()
 	if err != nil {
@@ -177,13 +179,13 @@ func (c *compilation) adapt(p listed, known []overlay.Library) error {
 	files := map[string][]byte{}
 	if c.linux[p.ImportPath] {
 		var err error
-		if files, err = linuxFiles(p.Dir, c.tags, false); err != nil {
+		if files, err = linuxFiles(p.Dir, c.fileTags(), false); err != nil {
 			return fmt.Errorf("the files of %s for Linux: %w", p.ImportPath, err)
 		}
 	}
 	maps.Copy(files, libraryFiles(p, known))
 	if c.wantsLinuxTests(p) {
-		tests, _ := linuxFiles(p.Dir, c.tags, true) // it has just read them
+		tests, _ := linuxFiles(p.Dir, c.fileTags(), true) // it has just read them
 		maps.Copy(files, tests)
 	}
 	if p.ImportPath == unixPackage && c.swapped[filepath.Join(p.Dir, generatedFile)] == "" {
@@ -209,7 +211,7 @@ func (c *compilation) adapt(p listed, known []overlay.Library) error {
 
 // hasLinux reports whether a package has other files for Linux. Those of golang.org/x/sys make real system calls, and are never taken.
 func (c *compilation) hasLinux(p listed) bool {
-	files, err := linuxFiles(p.Dir, c.tags, false)
+	files, err := linuxFiles(p.Dir, c.fileTags(), false)
 	return err == nil && len(files) > 0 && p.Module.Path != sysModule
 }
 
@@ -245,7 +247,7 @@ func (c *compilation) incomplete(refused []listed, complaint string) []listed {
 }
 
 func (c *compilation) declaresForLinux(p listed, names []string) bool {
-	files, _ := linuxFiles(p.Dir, c.tags, false) // an error leaves none
+	files, _ := linuxFiles(p.Dir, c.fileTags(), false) // an error leaves none
 	for _, text := range files {
 		if slices.ContainsFunc(declared(text), func(name string) bool { return slices.Contains(names, name) }) {
 			return true
@@ -254,13 +256,29 @@ func (c *compilation) declaresForLinux(p listed, names []string) bool {
 	return false
 }
 
-// explain says what a program or one of its libraries lacks.
+// blamesPatches reports whether the go command complains of a patched package of the standard
+// library. An edit can find its function in a new minor version, and yet use a name that has changed.
+func (c *compilation) blamesPatches(complaint string) bool {
+	lines, src := strings.Split(complaint, "\n"), filepath.Join(c.root, "src")
+	for name := range c.standard {
+		pkg, _ := filepath.Rel(src, filepath.Dir(name)) // each of them is below src
+		if slices.Contains(lines, "# "+filepath.ToSlash(pkg)) {
+			return true
+		}
+	}
+	return false
+}
+
+// explain returns an error that says what the program, a library or the toolchain lacks.
 func (c *compilation) explain(refused []listed, failure error) error {
 	text := failure.Error()
 	for name, scratch := range c.swapped { // the compiler names the file that it read
 		if scratch != "" {
 			text = strings.ReplaceAll(text, scratch+":", name+":")
 		}
+	}
+	if c.blamesPatches(text) {
+		return fmt.Errorf("the changes for guests do not compile with %s:\n%s\nRun the command again with GOTOOLCHAIN=%s", c.version, text, fallbackToolchain)
 	}
 	if len(refused) == 0 {
 		return fmt.Errorf("%s does not compile:\n%s", c.target, text)

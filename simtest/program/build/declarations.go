@@ -33,8 +33,8 @@ const linuxErrnoOffset = 1000
 type nameSet map[string]bool
 
 // namesOnWASI returns what the package in dir declares for the simulator, with the added files.
-func namesOnWASI(dir string, added map[string][]byte) (nameSet, error) {
-	files, err := wasiPlatform.read(dir, "", false)
+func (g *gocmd) namesOnWASI(dir string, added map[string][]byte) (nameSet, error) {
+	files, err := wasiPlatform.read(dir, fileTags{goVersion: g.version}, false)
 	if err != nil {
 		return nil, err
 	}
@@ -59,17 +59,17 @@ func (g *gocmd) completeSyscall(overlay map[string][]byte) (err error) {
 	if len(added) == 0 {
 		return nil
 	}
-	if g.syscallNames, err = namesOnWASI(dir, added); err == nil {
-		overlay["syscall/"+generatedFile], err = (&generator{pkg: "syscall", existing: g.syscallNames}).generate(dir)
+	if g.syscallNames, err = g.namesOnWASI(dir, added); err == nil {
+		overlay["syscall/"+generatedFile], err = (&generator{pkg: "syscall", goVersion: g.version, existing: g.syscallNames}).generate(dir)
 	}
 	return err
 }
 
 // completeUnix adds the generated file of package unix to the files that are laid over it.
 func (g *gocmd) completeUnix(dir string, added map[string][]byte) error {
-	existing, err := namesOnWASI(dir, added)
+	existing, err := g.namesOnWASI(dir, added)
 	if err == nil {
-		added[generatedFile], err = (&generator{pkg: "unix", existing: existing, inSyscall: g.syscallNames}).generate(dir)
+		added[generatedFile], err = (&generator{pkg: "unix", goVersion: g.version, existing: existing, inSyscall: g.syscallNames}).generate(dir)
 	}
 	return err
 }
@@ -77,6 +77,7 @@ func (g *gocmd) completeUnix(dir string, added map[string][]byte) error {
 // generator writes the declarations that a package has for Linux and lacks for the simulator.
 type generator struct {
 	pkg       string
+	goVersion string
 	existing  nameSet
 	inSyscall nameSet // constants with these names must have the simulator's values
 
@@ -86,7 +87,7 @@ type generator struct {
 }
 
 func (g *generator) generate(dir string) ([]byte, error) {
-	files, err := serverPlatform.read(dir, "", false)
+	files, err := serverPlatform.read(dir, fileTags{goVersion: g.goVersion}, false)
 	if err != nil {
 		return nil, err
 	}

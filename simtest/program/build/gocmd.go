@@ -62,7 +62,7 @@ func (g *gocmd) look() error {
 	if err := json.Unmarshal([]byte(out), &e); err != nil {
 		return err
 	}
-	g.root, g.version, g.mod, g.cache = e.GOROOT, e.GOVERSION, e.GOMOD, e.GOMODCACHE
+	g.root, g.version, g.mod, g.cache = e.GOROOT, e.GOVERSION, e.GOMOD, filepath.Clean(e.GOMODCACHE)
 	g.selection, g.experiments = e.GOTOOLCHAIN, e.GOEXPERIMENT
 	if e.GOWORK != "off" {
 		g.work = e.GOWORK

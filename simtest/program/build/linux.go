@@ -1,14 +1,17 @@
 package build
 
 import (
+	"fmt"
 	"go/ast"
 	gobuild "go/build"
 	"go/build/constraint"
-	"go/parser"
 	"go/token"
+	"go/version"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"simulacrum/internal/source"
 )
 
 // sysModule makes real system calls in its files for Linux, so those are never compiled.
@@ -25,11 +28,30 @@ var (
 	serverPlatform = platform{"linux", "amd64"}
 )
 
+// fileTags are the build tags by which files are selected, besides those of a platform.
+type fileTags struct {
+	user      string // as for -tags
+	goVersion string // of the guest's toolchain, which may differ from this program's
+}
+
+// releases returns the tags from go1.1 to the guest's release.
+func (t fileTags) releases() (tags []string) {
+	release, _, _ := strings.Cut(t.goVersion, " ")
+	for minor := 1; ; minor++ {
+		tag := fmt.Sprint("go1.", minor)
+		if version.Compare(tag, release) > 0 {
+			return tags
+		}
+		tags = append(tags, tag)
+	}
+}
+
 // list returns the names of either the test files or the other Go files in a folder.
-func (p platform) list(dir, tags string, tests bool) (names []string, err error) {
+func (p platform) list(dir string, tags fileTags, tests bool) (names []string, err error) {
 	context := gobuild.Default
 	context.GOOS, context.GOARCH, context.CgoEnabled, context.ToolTags = p.goos, p.goarch, false, nil
-	context.BuildTags = strings.FieldsFunc(tags, func(r rune) bool { return r == ',' || r == ' ' })
+	context.BuildTags = strings.FieldsFunc(tags.user, func(r rune) bool { return r == ',' || r == ' ' })
+	context.ReleaseTags = tags.releases()
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
 		if e.IsDir() || !strings.HasSuffix(e.Name(), ".go") || strings.HasSuffix(e.Name(), "_test.go") != tests {
@@ -45,7 +67,7 @@ func (p platform) list(dir, tags string, tests bool) (names []string, err error)
 }
 
 // read returns the files that list names.
-func (p platform) read(dir, tags string, tests bool) (map[string][]byte, error) {
+func (p platform) read(dir string, tags fileTags, tests bool) (map[string][]byte, error) {
 	names, err := p.list(dir, tags, tests)
 	files := map[string][]byte{}
 	for _, name := range names {
@@ -59,7 +81,7 @@ func (p platform) read(dir, tags string, tests bool) (map[string][]byte, error) 
 // linuxFiles returns the changes that turn a package, or its tests, from the version for WASI into
 // the one for Linux: nil for a file to leave out, and the text of one to add. The simulator's package
 // syscall has what such files need, so a library runs the code that it has in production.
-func linuxFiles(dir, tags string, tests bool) (map[string][]byte, error) {
+func linuxFiles(dir string, tags fileTags, tests bool) (map[string][]byte, error) {
 	has, err := wasiPlatform.list(dir, tags, tests)
 	if err != nil {
 		return nil, err
@@ -110,9 +132,9 @@ func unconstrained(text string) []byte {
 	return []byte(strings.Join(lines, "\n"))
 }
 
-// declared are the names that a file gives its package; none if it does not parse.
+// declared returns the package-level names of a file, or none for nil.
 func declared(text []byte) (names []string) {
-	file, err := parser.ParseFile(token.NewFileSet(), "", text, parser.SkipObjectResolution)
+	file, err := source.ParseGuestFile(token.NewFileSet(), "", text)
 	if err != nil {
 		return nil
 	}

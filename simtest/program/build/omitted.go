@@ -23,14 +23,14 @@ func (c *compilation) wantsLinuxTests(p listed) bool {
 	if !c.tests || c.linuxTestsRefused != nil || p.Dir != c.targetDir || p.Module.Path == sysModule {
 		return false
 	}
-	files, _ := linuxFiles(p.Dir, c.tags, true) // the go command reports an unreadable folder
+	files, _ := linuxFiles(p.Dir, c.fileTags(), true) // the go command reports an unreadable folder
 	return slices.ContainsFunc(slices.Collect(maps.Values(files)), func(text []byte) bool { return text != nil })
 }
 
 // omittedFiles returns the files that a platform has in dir, and that were not compiled.
 func (c *compilation) omittedFiles(on platform, dir string, tests bool) []string {
-	wanted, _ := on.list(dir, c.tags, tests) // the package has compiled, so its folder is readable
-	has, _ := wasiPlatform.list(dir, c.tags, tests)
+	wanted, _ := on.list(dir, c.fileTags(), tests) // the package has compiled, so its folder is readable
+	has, _ := wasiPlatform.list(dir, c.fileTags(), tests)
 	return slices.DeleteFunc(wanted, func(name string) bool {
 		return slices.Contains(has, name) || c.swapped[filepath.Join(dir, unconstrainedName(name))] != ""
 	})

@@ -24,6 +24,15 @@ func (c *compilation) enableRace(p Program) error {
 	return nil
 }
 
+// standardWithRace is overlay.StandardWithRace. It also fails if the compiler cannot be patched, since
+// another toolchain must then build both.
+func standardWithRace(version string, read func(name string) ([]byte, error)) (map[string][]byte, error) {
+	if _, err := overlay.RaceCompiler(version, read); err != nil {
+		return nil, err
+	}
+	return overlay.StandardWithRace(version, read)
+}
+
 // raceCompiler returns the path of a compiler that accepts -race. It is built from the source of
 // the guest's toolchain, once for each version.
 func (c *compilation) raceCompiler(p Program) (string, error) {

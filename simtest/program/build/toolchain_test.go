@@ -2,6 +2,7 @@ package build
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -112,6 +113,7 @@ func TestDownloadedToolchain(t *testing.T) {
 	root := filepath.Join(os.Getenv("GOMODCACHE"), "golang.org", "toolchain@v0.0.1-"+r.version)
 	symlink(t, r.root, root)
 	t.Setenv("GOROOT", root)
+	t.Setenv("GOMODCACHE", os.Getenv("GOMODCACHE")+"/") // go env does not clean it
 	if printed := r.builds(t, moduleFor(t, "1.26"), "."); strings.Contains(printed, "notice") {
 		t.Errorf("a downloaded toolchain gets a notice: %s", printed)
 	}
@@ -170,4 +172,40 @@ func TestMisfitOfKnownRelease(t *testing.T) {
 	r.offer(t)
 	r.installAs(t, other)
 	has(t, "the output", r.builds(t, moduleFor(t, "1.26"), "."), "cannot build them with "+other)
+}
+
+// Build constraints on the release refer to the guest's toolchain, not to that of the simulator.
+func TestFilesFollowGuestRelease(t *testing.T) {
+	dir := files{
+		"new_linux.go": "//go:build go1.98\n\npackage p",
+		"old_linux.go": "//go:build go1.21 && !go1.98\n\npackage p",
+	}.write(t, t.TempDir())
+	for goVersion, want := range map[string]string{"go1.97.5": "old_linux.go", "go1.98rc1": "new_linux.go", "go1.99.0 X:none": "new_linux.go"} {
+		got, err := portableLinux.list(dir, fileTags{goVersion: goVersion}, false)
+		if err != nil || len(got) != 1 || got[0] != want {
+			t.Errorf("%s: got %q, %v, want %s", goVersion, got, err, want)
+		}
+	}
+}
+
+func TestPatchThatDoesNotCompileHasRemedy(t *testing.T) {
+	c := &compilation{gocmd: &gocmd{root: "root"}, standard: map[string]string{filepath.Join("root", "src", "net", "http", "server.go"): ""}}
+	for complaint, want := range map[string]bool{"# net/http\nundefined: buf": true, "# example.test/net/http\nundefined: buf": false} {
+		if err := c.explain(nil, errors.New(complaint)); strings.Contains(err.Error(), "GOTOOLCHAIN="+fallbackToolchain) != want {
+			t.Errorf("%q gives the error %v", complaint, err)
+		}
+	}
+}
+
+func TestRaceNeedsFittingCompiler(t *testing.T) {
+	r := useOwnGo(t)
+	_, err := standardWithRace(r.version, func(name string) ([]byte, error) {
+		if strings.HasPrefix(name, "cmd/") {
+			return nil, os.ErrNotExist
+		}
+		return os.ReadFile(filepath.Join(r.root, "src", name))
+	})
+	if _, misfit := errors.AsType[*overlay.MisfitError](err); !misfit {
+		t.Errorf("the error is %v", err)
+	}
 }
