@@ -5,7 +5,7 @@ command -v go >/dev/null || { echo "ci: go is missing; install the version that 
 # The two releases of Go that the project supports. The go command downloads them if need be.
 newest_go=$(sed -n 's/^func Toolchain() string { return "\(go[0-9.]*\)" }$/\1/p' sim/guest/overlay/releases.go)
 previous_go=go1.26.8
-export previous_go GOTOOLCHAIN=${CI_GO:-${newest_go:?sim/guest/overlay/releases.go names no toolchain}}
+export GOTOOLCHAIN=${CI_GO:-${newest_go:?sim/guest/overlay/releases.go names no toolchain}}
 
 scratch=$(mktemp -d)
 export scratch
