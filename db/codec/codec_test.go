@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "simulacrum/internal/soak" // seeds rapid
 )
 
 // Every value reads back, and takes exactly the size that was announced.

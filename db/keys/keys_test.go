@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "simulacrum/internal/soak" // seeds rapid
 )
 
 // anyKey draws keys that often begin like those of the layout, whole or cut off.

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "simulacrum/internal/soak" // seeds rapid
 )
 
 func TestListKeepsExactlyWhatIsNeeded(t *testing.T) {

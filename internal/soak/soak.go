@@ -1,6 +1,9 @@
 // Package soak selects the size of randomized and exhaustive tests. A plain go test runs a quick
 // sample of each. With SIMULACRUM_SOAK=1, which the nightly workflow sets, they run in full.
 // With -short, the tests that call [Slow] are skipped.
+//
+// Outside of a soak run, rapid's properties get the same values each time, so that only a change of
+// the code can make them fail. RAPID_SEED=0 or -rapid.seed=0 draws new ones.
 package soak
 
 import (
@@ -8,7 +11,19 @@ import (
 	"os"
 	"strconv"
 	"testing"
+
+	_ "pgregory.net/rapid" // defines its flags before init runs
 )
+
+func init() {
+	if _, chosen := os.LookupEnv("RAPID_SEED"); chosen || Enabled() {
+		return
+	}
+	// The command line is parsed later, so -rapid.seed overrides this.
+	if err := flag.Lookup("rapid.seed").Value.Set("1"); err != nil {
+		panic(err)
+	}
+}
 
 // Variable is the environment variable that selects the full sizes if it is not empty.
 const Variable = "SIMULACRUM_SOAK"

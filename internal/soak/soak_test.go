@@ -3,6 +3,7 @@ package soak
 import (
 	"flag"
 	"fmt"
+	"os"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -59,4 +60,13 @@ func TestSizes(t *testing.T) {
 			t.Errorf("%d of %d checks, size %d, case 1 of every 2 runs: %t", n, all, Size(1, 2), Sampled(1, 2))
 		}
 	})
+}
+
+func TestRapidIsSeeded(t *testing.T) {
+	seed := flag.Lookup("rapid.seed")
+	_, chosen := os.LookupEnv("RAPID_SEED")
+	flag.Visit(func(f *flag.Flag) { chosen = chosen || f == seed })
+	if got := seed.Value.String(); !chosen && (got == "1") == Enabled() {
+		t.Errorf("the seed is %s, and the soak run is %v", got, Enabled())
+	}
 }

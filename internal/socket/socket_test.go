@@ -12,6 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "simulacrum/internal/soak" // seeds rapid
 	"simulacrum/sim/env"
 )
 

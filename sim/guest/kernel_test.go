@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "simulacrum/internal/soak" // seeds rapid
 )
 
 func TestAddressSpace(t *testing.T) {

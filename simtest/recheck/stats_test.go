@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "simulacrum/internal/soak" // seeds rapid
 	"simulacrum/simtest/internal/fisher"
 	"simulacrum/simtest/spec"
 )

@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/types"
+	_ "simulacrum/internal/soak" // seeds rapid
 
 	"github.com/cockroachdb/apd/v3"
 	"pgregory.net/rapid"

@@ -15,6 +15,7 @@ import (
 
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/internal/postgres"
+	_ "simulacrum/internal/soak" // seeds rapid
 )
 
 // scripted is an Observer that returns given errors at commits, and blocks at SELECT 'held'.

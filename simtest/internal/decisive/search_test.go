@@ -6,6 +6,7 @@ import (
 	"pgregory.net/rapid"
 
 	"simulacrum/checker/report"
+	_ "simulacrum/internal/soak" // seeds rapid
 )
 
 // Wherever the cause is, the window contains it and is not much longer than necessary, even if few

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "simulacrum/internal/soak" // seeds rapid
 	"simulacrum/internal/tools/fuzztest"
 )
 

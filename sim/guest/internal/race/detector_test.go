@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "simulacrum/internal/soak" // seeds rapid
 )
 
 const (
