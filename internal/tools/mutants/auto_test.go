@@ -145,7 +145,6 @@ func TestZero(t *testing.T) {
 
 import (
 	"testing"
-	"time"
 
 	"fake/rules"
 )
