@@ -22,12 +22,6 @@ func requireUnix(goos, feature string) error {
 	return fmt.Errorf("%s needs a Unix system, such as Linux or macOS; on Windows, run it in WSL", feature)
 }
 
-// Group is a command together with all processes that it starts.
-type Group struct {
-	cmd *exec.Cmd
-	job job
-}
-
 // NewGroup returns the group of a command that has not started. Start it with Group.Start.
 func NewGroup(cmd *exec.Cmd) *Group {
 	Detach(cmd)

@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// job is empty, because the ID of a process group is that of its first process.
-type job struct{}
+// Group is a command together with all processes that it starts. The ID of its process group is that
+// of the command.
+type Group struct{ cmd *exec.Cmd }
 
 func attributes(cmd *exec.Cmd) *syscall.SysProcAttr {
 	if cmd.SysProcAttr == nil {

@@ -11,8 +11,11 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// job is a job object. The children of a process in a job belong to that job too.
-type job = windows.Handle
+// Group is a command together with all processes that it starts.
+type Group struct {
+	cmd *exec.Cmd
+	job windows.Handle // the children of a process in a job belong to that job too
+}
 
 // Detach makes a command start in a new process group, so that Ctrl-C does not reach it.
 func Detach(cmd *exec.Cmd) {

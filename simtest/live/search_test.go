@@ -49,8 +49,11 @@ func TestEachCommitWarnsOfDuplicates(t *testing.T) {
 	if os.Getenv(child) != "" {
 		EachCommit(t, Config{Pace: Fast, Scenario: "testdata/one-node.toml", Setup: createWallet}, func(t *testing.T, s *Session) {
 			const deposit = "UPDATE wallet SET n = n + 10"
-			if send(s, deposit) != nil && send(s, deposit) != nil {
-				t.Error("the retry failed")
+			if send(s, deposit) == nil {
+				return
+			}
+			if err := send(s, deposit); err != nil {
+				t.Errorf("the retry failed: %v", err)
 			}
 		})
 		return

@@ -33,6 +33,7 @@ func (l *textList) add(text string) {
 	l.open = append(binary.AppendUvarint(l.open, uint64(len(text))), text...)
 	if l.count++; len(l.open) >= blockBytes {
 		// Encode returns a slice with the capacity of the worst case.
+		//lint:ignore SA1019 Its successor would be one more library, and these blocks stay in memory.
 		l.blocks = append(l.blocks, textBlock{l.count, append([]byte(nil), s2.Encode(nil, l.open)...)})
 		l.open = l.open[:0]
 	}

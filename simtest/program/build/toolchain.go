@@ -78,9 +78,9 @@ func (g *gocmd) switchToolchain() error {
 		if g.work != "" {
 			lower += " in each module, and go work edit -go=" + strings.TrimPrefix(fallbackToolchain, "go")
 		}
-		return fmt.Errorf("The module requires %s. Use a newer simulator, an older version of the module, or lower the requirement: %s", required, lower)
+		return fmt.Errorf("the module requires %s. Use a newer simulator, an older version of the module, or lower the requirement: %s", required, lower)
 	case g.selection == "local" || strings.HasSuffix(g.selection, "path"):
-		return fmt.Errorf("Your setting of GOTOOLCHAIN forbids downloads. Run the command again with GOTOOLCHAIN=%s, or put that Go first in PATH", wanted)
+		return fmt.Errorf("your setting of GOTOOLCHAIN forbids downloads. Run the command again with GOTOOLCHAIN=%s, or put that Go first in PATH", wanted)
 	}
 	defer status.Begin("getting " + wanted).End()
 	g.command, g.env = "", append(g.env, "GOROOT=", "GOTOOLCHAIN="+wanted)
