@@ -10,7 +10,7 @@ import (
 	"simulacrum/internal/soak"
 )
 
-// Without package soak, rapid draws new values in each go test, which could then fail for anybody.
+// Without package soak, rapid draws new values in each go test, which could then fail without a change.
 func TestPropertiesAreSeeded(t *testing.T) {
 	soak.Slow(t)
 	const format = `{{.ImportPath}} {{join .TestImports " "}} {{join .XTestImports " "}}`

@@ -224,7 +224,7 @@ func (e edit) locate(text []byte, decls map[string]declaration) ([]splice, error
 // declaration has the offsets of a function or a struct in its file.
 type declaration struct {
 	nameStart, nameEnd int
-	open, close        int // of what is between its braces; 0 for a function in assembly
+	open, close        int // of its body, without the braces; 0 for a function in assembly
 }
 
 // declarations returns the functions, methods and structs of a file, by the names that edits use.

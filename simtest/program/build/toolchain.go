@@ -26,7 +26,7 @@ var announced sync.Map
 
 // prepareToolchain chooses the Go that builds the guest, and returns which files of its standard
 // library the patch replaces. That is the Go which the go command selects for the module, if the
-// patch was written for it. Otherwise it is the newest one that we know, and log is told so.
+// patch was written for it. Otherwise it is the newest one that we know, and a notice goes to log.
 func (g *gocmd) prepareToolchain(name string, patch rootPatch, log io.Writer) (replaced map[string]string, err error) {
 	own := g.version
 	unfit := fmt.Errorf("this simulator builds guests with %s, and not yet with %s", strings.Join(overlay.Releases(), " and "), own)
@@ -114,8 +114,8 @@ func (g *gocmd) inModuleCache(dir string) bool {
 	return strings.HasPrefix(dir, g.cache+string(filepath.Separator))
 }
 
-// leaveModuleCache gives a downloaded toolchain a second name outside of the module cache, and runs
-// its go command under that name from now on.
+// leaveModuleCache links a downloaded toolchain into a folder outside of the module cache, and runs
+// its go command from there afterwards.
 func (g *gocmd) leaveModuleCache() error {
 	key := sha256.Sum256([]byte(g.root))
 	root := filepath.Join(cacheDir(), fmt.Sprintf("root-%s-%x", g.version, key[:6]))
