@@ -110,3 +110,33 @@ func TestReservationOfAbortedTransactionIsPassed(t *testing.T) {
 		t.Errorf("done: %t, error: %v, after %d pushes; want success after one\n%s", write.done, write.err, w.pushes, r.seq)
 	}
 }
+
+// A scan stops delaying its pushes once they keep finding finished transactions.
+func TestScanOverLeftoverIntents(t *testing.T) {
+	const leftovers = 200
+	for _, delay := range []time.Duration{50 * time.Millisecond, time.Second} {
+		w := newWorld(1, map[string]int64{knobLiveness.Name: int64(delay), knobDeadlock.Name: int64(delay)})
+		defer w.s.Close()
+		r := w.ranges[0]
+		for i := range leftovers {
+			txn := kv.NewTxn(txnID(i+2), "", 5, w.clock.Now(), w.clock.Now())
+			txn.Key = keys.Key{'a', byte(i)}
+			txn.Status = kv.Committed
+			r.records[txn.ID] = txn
+			r.intents[string(txn.Key)] = txn.TxnMeta
+		}
+		reader := kv.NewTxn(txnID(1), "", 5, w.clock.Now(), w.clock.Now())
+		scan := &op{name: "scan", txn: reader, span: keys.Span{Key: keys.Key("a"), EndKey: keys.Key("b")}}
+		w.start(scan, func() {})
+
+		w.s.RunUntil(w.s.Now().Add(delay / 2))
+		if w.pushes != 0 {
+			t.Errorf("delay %s: %d pushes before the first delay ended", delay, w.pushes)
+		}
+		messages := 2 * leftovers * w.slow // a push and a resolution for each intent
+		w.s.RunUntil(w.s.Now().Add(maxLeftoverDelay + delay + messages))
+		if !scan.done || scan.err != nil {
+			t.Errorf("delay %s: done: %t, error: %v, with %d intents left", delay, scan.done, scan.err, len(r.intents))
+		}
+	}
+}

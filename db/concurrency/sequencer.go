@@ -2,6 +2,7 @@ package concurrency
 
 import (
 	"slices"
+	"time"
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
@@ -77,6 +78,8 @@ type Ticket struct {
 	// passed counts the locks of transactions that are over which the request met.
 	passed int
 	skips  skipCheck
+	// leftoverDelay is the sum of the delays before pushes that found a finished holder.
+	leftoverDelay time.Duration
 }
 
 // Pushed returns the transactions beneath whose intents the request may read. tk may be nil.
