@@ -23,7 +23,7 @@ func (fs *failingFS) GetDiskUsage(path string) (vfs.DiskUsage, error) {
 // shrinkDisk leaves about as much free space as a compaction needs. The fault disk-full leaves none,
 // so under it no compaction starts and then has to stop.
 func (x *Engine) shrinkDisk() {
-	usage, err := x.fs.FS.GetDiskUsage(x.directory())
+	usage, err := x.fs.FS.GetDiskUsage(x.dir)
 	if !x.succeeded(err) {
 		return
 	}

@@ -33,14 +33,18 @@ type Engine struct {
 	dropped  int
 	values   int // counts the values, so that they differ
 
-	task    env.Task
-	rng     *rand.Rand
-	env     env.Env // the incarnation that has opened engine
-	fs      *failingFS
-	engine  *storage.Engine
-	options storage.Options
-	views   []view
-	stores  int // counts the stores, each of which has its own directory
+	task   env.Task
+	rng    *rand.Rand
+	env    env.Env // the incarnation that has opened engine
+	fs     *failingFS
+	engine *storage.Engine
+	views  []view
+	stores int // counts the stores, each of which has its own directory
+
+	store    testStore
+	storeEnv *storeEnv
+	mounted  env.Env // storeEnv, with encryption if the store has it; nil before prepareOpen
+	dir      string  // of the engine, in mounted
 
 	// These shape the batches of one round.
 	firstKey, keyCount int
@@ -51,19 +55,14 @@ type Engine struct {
 // view is an open snapshot or iterator, which must keep showing the same contents.
 type view struct{ check, close func() }
 
-// Round implements Test.
+// Round implements Test. The first round of an incarnation recovers the store.
 func (x *Engine) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err error) {
-	if x.task, x.rng = t, rng; x.possible == nil {
-		x.possible = []*contents{{}}
-		x.options.Owner = storage.Owner{Cluster: 1, Node: 1}
-		if n := 2 + rng.IntN(3); n > 2 { // a prefix has one key or ten
-			x.options.Prefix = func(key []byte) int { return min(n, len(key)) }
-			x.options.Stem = x.options.Prefix
-		}
+	x.task, x.rng = t, rng
+	if x.stores == 0 {
+		x.newStore()
 	}
 	if x.env != e {
-		x.env, x.views = e, nil
-		x.fs = &failingFS{FS: e.FS()}
+		x.env, x.views, x.mounted = e, nil, nil
 		x.open()
 	}
 	x.Swarm.BeginRound()
@@ -88,18 +87,25 @@ func (x *Engine) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err er
 	if x.err == nil && rng.IntN(12) == 0 {
 		x.reopen()
 	}
-	return calls, x.err
+	if x.err != nil {
+		return calls, fmt.Errorf("%w\nwith these settings: %s", x.err, x.storeEnv)
+	}
+	return calls, nil
 }
 
 func (x *Engine) current() *contents { return x.possible[len(x.possible)-1] }
 
-func (x *Engine) directory() string { return fmt.Sprint("engine-test-", x.stores) }
-
-// open checks that the store has the contents after some commit, and all that were durable.
+// open opens the store with new options. It checks that the store has the contents after some
+// commit, and all that were durable.
 func (x *Engine) open() {
 	x.log("open")
-	var err error
-	if x.engine, err = storage.Open(x.task, failingEnv{x.env, x.fs}, x.directory(), x.options); !x.succeeded(err) {
+	err := x.prepareOpen()
+	if !x.succeeded(err) {
+		return
+	}
+	noteInput(x.env, x.store.options)
+	x.engine, err = storage.Open(x.task, x.mounted, x.dir, x.store.options)
+	if !x.succeeded(err) {
 		return
 	}
 	got := x.scanAll(x.engine)
@@ -109,8 +115,8 @@ func (x *Engine) open() {
 	x.dropped, x.possible = x.dropped+len(x.possible), []*contents{got}
 }
 
-// reopen closes the store, and opens it or a new one. In an old store every key overlaps some table,
-// which hides the shortcuts for empty levels and spans.
+// reopen closes the store, checks that it refuses strangers, and opens it or a new one. In an old store
+// every key overlaps some table, which hides the shortcuts for empty levels and spans.
 func (x *Engine) reopen() {
 	for len(x.views) > 0 {
 		x.closeView()
@@ -118,25 +124,32 @@ func (x *Engine) reopen() {
 	if x.makeDurable("close", x.engine.Close); x.err != nil {
 		return
 	}
-	if storage.WatermarkEnabled(x.env) {
+	if storage.EncryptionRequired(x.storeEnv) {
+		x.openWithoutKey()
+	}
+	if storage.WatermarkEnabled(x.storeEnv) {
 		x.openAsStranger()
 	}
 	if x.rng.IntN(3) > 0 {
 		x.log("start an empty store")
-		x.stores++
-		x.dropped, x.possible = x.dropped+len(x.possible), []*contents{{}}
+		x.storeEnv.cancelTasks()
+		x.newStore()
 	}
 	x.open()
 }
 
 // openAsStranger checks that the closed store refuses another node, and a node of another cluster.
 func (x *Engine) openAsStranger() {
-	options := x.options
-	options.Owner = []storage.Owner{{Cluster: 1, Node: 2}, {Cluster: 2, Node: 1}}[x.rng.IntN(2)]
+	options := x.store.options
+	if x.rng.IntN(2) == 0 {
+		options.Owner.Node++
+	} else {
+		options.Owner.Cluster++
+	}
 	x.log("open as %+v", options.Owner)
-	_, err := storage.Open(x.task, x.env, x.directory(), options)
+	_, err := storage.Open(x.task, x.mounted, x.dir, options)
 	if err == nil || !strings.Contains(err.Error(), "the file belongs to") {
-		x.fail("opening the store of %+v as %+v returned %v, want a refusal that names the owner", x.options.Owner, options.Owner, err)
+		x.fail("opening the store of %+v as %+v returned %v, want a refusal that names the owner", x.store.options.Owner, options.Owner, err)
 	}
 }
 

@@ -76,9 +76,17 @@ func (x *Engine) closeView() {
 	}
 }
 
+// read checks the engine and one open view. The disk is sound, so the scrubber must have found nothing.
 func (x *Engine) read() {
-	if x.checkReader("the engine", x.engine, x.current()); len(x.views) > 0 {
+	if x.engine.Prefetches() {
+		x.engine.Prefetch(engineKey(x.drawKey()), x.rng.IntN(2) == 0)
+	}
+	x.checkReader("the engine", x.engine, x.current())
+	if len(x.views) > 0 {
 		x.views[x.rng.IntN(len(x.views))].check()
+	}
+	if damaged := x.engine.Damaged(); len(damaged) > 0 {
+		x.fail("the engine reports a damaged block: %v", damaged[0])
 	}
 }
 

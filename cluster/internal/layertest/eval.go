@@ -26,6 +26,8 @@ type Evaluation struct {
 	evaluator batcheval.Evaluator
 	// tamper, if set by a test, sees each successful result before it is checked.
 	tamper func(*kv.BatchRequest, *batcheval.Result)
+	// onLateCopy, if set by a test, sees each copy that is sent after an event.
+	onLateCopy func(eventKind, *kv.BatchRequest)
 }
 
 // evalHistory is a sequence of batches on a range that starts empty.
@@ -41,6 +43,7 @@ type evalHistory struct {
 	requests []func()  // each appends a kind of request to drawn
 	drawn    []kv.Request
 	calls    int
+	events   []txnEvent // since the last call of sendLateCopies
 }
 
 // Round implements Test.
@@ -63,12 +66,12 @@ func (x *Evaluation) newHistory(t env.Task, e env.Env, rng *rand.Rand) *evalHist
 	x.engine.Commit(&b, false, nil)
 	r := &evalHistory{test: x, anchors: []keys.Key{nil}}
 	r.machine = machine{
-		task: t, eng: x.engine, draw: func(n int, _ string) int { return rng.IntN(n) }, model: txnModel{},
+		task: t, process: e, eng: x.engine, draw: func(n int, _ string) int { return rng.IntN(n) }, model: txnModel{},
 		keys: []string{"b", "c", "b\x00", "d"}[:1+rng.IntN(4)], span: keys.Span{Key: keys.Key("b"), EndKey: keys.Key("e")},
 		floor: hlc.Timestamp{Wall: 100}, spread: 2 << rng.IntN(4),
 	}
 	r.replica = fakeReplica{
-		process: quietProcess{Process: e}, engine: x.engine,
+		process: quietProcess{Process: e}, engine: x.engine, expiration: evalExpiration / 2 << rng.IntN(3),
 		desc: kv.RangeDescriptor{RangeID: evalRange, StartKey: r.span.Key, EndKey: r.span.EndKey},
 	}
 	r.replica.clock = hlc.NewClock(&r.replica.process, evalMaxOffset)
@@ -85,17 +88,19 @@ func (x *Evaluation) newHistory(t env.Task, e env.Env, rng *rand.Rand) *evalHist
 	return r
 }
 
-// run makes the calls. Most histories are short, because locks accumulate and refuse later batches.
+// run makes the calls, each followed by its late copies. Most histories are short, because locks
+// accumulate and refuse later batches.
 func (r *evalHistory) run(rng *rand.Rand) {
 	r.test.Swarm.BeginRound()
 	r.requests = drawMix(r.test.Swarm.Source("requests", rng.IntN), r.dataRequests())
 	mix := drawMix(r.test.Swarm.Source("calls", rng.IntN), []action{
 		{6, r.sendInTxn}, {7, r.sendEnd}, {4, r.sendPlain}, {2, r.sendToFollower}, {3, r.sendAgain}, {2, r.sendHeartbeat}, {2, r.sendRefresh},
 		{3, r.sendPush}, {2, r.sendRecovery}, {3, r.sendResolve}, {3, r.pushIntent}, {1, r.sendGC}, {1, r.sendBulk},
-		{4, r.tick}, {4, r.disturb}, {2, r.begin}, {2, r.move}, {1, r.rollback}, {1, r.restart},
+		{4, r.tick}, {4, r.disturb}, {2, r.begin}, {2, r.move}, {1, r.rollback}, {1, r.retry},
 	})
 	for n := 4 + rng.IntN(6<<rng.IntN(5)); n > 0 && r.err == nil; n-- {
 		mix[rng.IntN(len(mix))]()
+		r.sendLateCopies()
 	}
 }
 
@@ -116,6 +121,7 @@ func (r *evalHistory) send(ba *kv.BatchRequest, follower bool) *kv.Txn {
 	if in.Txn != nil && !follower {
 		in.Txn.Observe(evalNode, in.Began)
 	}
+	noteInput(r.process, in)
 	before := ba.Encode(nil)
 	res, err := r.test.evaluator.Evaluate(&r.replica, in)
 	result := "ok"
@@ -146,8 +152,11 @@ func (r *evalHistory) send(ba *kv.BatchRequest, follower bool) *kv.Txn {
 		r.checkVersions()
 		r.checkStats()
 		r.sighted = append(r.sighted, res.Effects.Heard...)
+		r.noteOutcomes(res.Effects.Heard)
 	}
-	r.sent = append(r.sent, ba)
+	if !slices.Contains(r.sent, ba) {
+		r.sent = append(r.sent, ba)
+	}
 	return res.Txn
 }
 

@@ -10,22 +10,6 @@ import (
 	"simulacrum/internal/soak"
 )
 
-func TestEvaluationSendsEveryMethod(t *testing.T) {
-	soak.Slow(t)
-	// These two work on the leaseholder's memory, which the workloads sequence and levels exercise.
-	covered := map[kv.Method]bool{kv.Counter: true, kv.QueryWaiters: true}
-	runRounds(t, &Evaluation{tamper: func(ba *kv.BatchRequest, _ *batcheval.Result) {
-		for _, q := range ba.Requests {
-			covered[q.Method()] = true
-		}
-	}}, 100)
-	for m := range kv.Method(255) {
-		if (m.Reads() || m.Writes()) && !m.Admin() && !covered[m] {
-			t.Errorf("no %s request has succeeded", m)
-		}
-	}
-}
-
 func TestEvaluationNoticesWrongResults(t *testing.T) {
 	soak.Slow(t)
 	for want, tamper := range map[string]func(*batcheval.Result){

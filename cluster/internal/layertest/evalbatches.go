@@ -46,7 +46,7 @@ func (r *evalHistory) disturb() {
 	case "read":
 		rep.reads = append(rep.reads, keyRead{r.key(), concurrency.ReadMark{TS: ts, Txn: kv.TxnID{byte(r.draw(len(r.anchors), "reader"))}}})
 	case "lease start":
-		rep.lease.Start = ts
+		r.changeLease(ts)
 	case "closed timestamp":
 		rep.promised = ts
 	case "merge":
@@ -59,11 +59,12 @@ func (r *evalHistory) disturb() {
 	}
 }
 
+// newTxn returns a transaction with the next ID and drawn options.
 func (r *evalHistory) newTxn() *kv.Txn {
-	ts, priority := r.time("begin"), oneOf[int32](&r.machine, "priority", kv.MinPriority, 5, 5, 6, kv.MaxPriority)
-	t := kv.NewTxn(kv.TxnID{byte(len(r.anchors))}, "", priority, ts, ts.Add(evalMaxOffset))
+	t := r.beginTxn(kv.TxnID{byte(len(r.anchors))})
+	t.Priority = oneOf[int32](&r.machine, "priority", kv.MinPriority, 5, 5, 6, kv.MaxPriority)
+	t.GlobalLimit = t.ReadTS.Add(evalMaxOffset)
 	t.Key, t.ReadTSFixed = r.key(), r.chance(8)
-	t.Isolation = oneOf(&r.machine, "isolation", kv.Serializable, kv.Serializable, kv.Serializable, kv.RepeatableRead, kv.ReadCommitted)
 	for node := evalNode; node <= evalNode+1; node++ {
 		if r.chance(2) {
 			t.Observe(node, r.time("observed"))
@@ -96,13 +97,13 @@ func (r *evalHistory) dataRequests() []action {
 	value := func() []byte { return []byte(oneOf(&r.machine, "value", "v", "w", "")) }
 	locking := func() kv.Locking {
 		return kv.Locking{
-			Lock:       oneOf(&r.machine, "strength", kv.LockShared, kv.LockExclusive),
+			Lock:       r.readStrength(),
 			Durability: oneOf(&r.machine, "durability", kv.Replicated, kv.Unreplicated),
 		}
 	}
 	return []action{
 		{3, func() { add(&kv.PutRequest{Key: r.key(), Value: value()}) }},
-		{1, func() { add(&kv.DeleteRequest{Key: r.key(), Blind: r.chance(2)}) }},
+		{1, func() { add(r.deleteRequest()) }},
 		{1, func() { add(&kv.InitPutRequest{Key: r.key(), Value: value()}) }},
 		{1, func() { add(&kv.IncrementRequest{Key: r.key(), By: int64(r.draw(3, "by"))}) }},
 		{1, func() {
@@ -112,6 +113,14 @@ func (r *evalHistory) dataRequests() []action {
 		{3, func() { add(r.readRequest(kv.Locking{})) }},
 		{2, func() { add(r.readRequest(locking())) }},
 	}
+}
+
+func (r *evalHistory) deleteRequest() kv.Request {
+	q := &kv.DeleteRequest{Key: r.key(), Blind: r.chance(2), EndsRow: r.chance(3)}
+	if q.EndsRow && r.chance(2) {
+		q.MovedTo = keys.Key(rightKey)
+	}
+	return q
 }
 
 func (r *evalHistory) readRequest(l kv.Locking) kv.Request {
@@ -235,13 +244,6 @@ func (r *evalHistory) sendToFollower() {
 	}
 	r.replica.closed = r.time("closed")
 	r.send(ba, true)
-}
-
-// sendAgain replays an earlier batch.
-func (r *evalHistory) sendAgain() {
-	if len(r.sent) > 0 {
-		r.send(r.sent[len(r.sent)-1-r.draw(min(len(r.sent), 1<<r.draw(6, "age")), "batch")], false)
-	}
 }
 
 func (r *evalHistory) sendHeartbeat() {

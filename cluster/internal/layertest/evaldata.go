@@ -44,10 +44,13 @@ func (p *prediction) readOptions(q kv.Request) mvcc.ReadOptions {
 	return o
 }
 
-// lock takes the lock that a read requests on a key that it returns.
+// lock takes the row lock that a read requests, if any, on a key that it returns.
 func (p *prediction) lock(k keys.Key, l kv.Locking) *kv.Error {
-	if p.txn == nil || l.Lock == kv.LockNone {
+	if p.txn == nil || rowLockRank(l.Lock) == 0 {
 		return nil
+	}
+	if p.txn.MixedLevels {
+		p.txn.Sequence = p.in.Batch.Txn.Sequence // a rollback of the statement must release the lock
 	}
 	if p.acquired = append(p.acquired, k); l.Durability != kv.Replicated {
 		return nil
@@ -147,7 +150,7 @@ func (p *prediction) deleteRange(q *kv.DeleteRangeRequest) (kv.Response, *kv.Err
 
 func (p *prediction) refresh(s keys.Span, from hlc.Timestamp) *kv.Error {
 	p.noteRead(s)
-	return p.data.refresh(s, from, p.ts, idOf(p.txn)).clientError()
+	return p.data.refresh(s, from, p.ts, idOf(p.txn), nil).clientError()
 }
 
 func (p *prediction) queryIntent(q *kv.QueryIntentRequest) (kv.Response, *kv.Error) {

@@ -116,10 +116,13 @@ func (p *prediction) checkTimestamp() {
 }
 
 // aboveReads returns the lowest timestamp from ts on at which the batch's writes invalidate no read.
-// The locking reads of a weak transaction count as writes.
+// The locks of a weak transaction count as writes if they keep writers out.
 func (p *prediction) aboveReads(ts hlc.Timestamp) hlc.Timestamp {
 	for _, q := range p.in.Batch.Requests {
-		if lock := kv.LockOf(q).Lock; lock == kv.LockNone || lock != kv.LockIntent && (p.txn == nil || p.txn.Isolation == kv.Serializable) {
+		lock := kv.LockOf(q).Lock
+		isWeak := p.txn != nil && p.txn.Isolation != kv.Serializable
+		countsAsWrite := lock == kv.LockIntent || isWeak && rowLockRank(lock) >= rowLockRank(kv.LockShared)
+		if !countsAsWrite {
 			continue
 		}
 		for _, read := range append(slices.Clip(p.replica.reads), keyRead{q.Span().Key, concurrency.ReadMark{TS: p.replica.promised}}) {

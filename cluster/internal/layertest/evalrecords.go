@@ -220,7 +220,7 @@ func (p *prediction) push(q *kv.PushTxnRequest) (kv.Response, *kv.Error) {
 	}
 	t.Priority = max(t.Priority, q.Pushee.Priority)
 	moves := q.Type == kv.PushTimestamp || q.Type == kv.PushSnapshot
-	expired := t.LastHeartbeat.Forward(t.MinTS).Add(evalExpiration).Less(p.now)
+	expired := t.LastHeartbeat.Forward(t.MinTS).Add(p.replica.expiration).Less(p.now)
 	wins := expired || q.Force || q.Type == kv.PushSnapshot && t.Status == kv.Pending ||
 		q.Type != kv.PushTouch && q.Pusher.ID != kv.TxnID{} && rank(q.Pusher.Priority) > rank(t.Priority)
 	switch {

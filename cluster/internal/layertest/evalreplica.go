@@ -57,6 +57,7 @@ type fakeReplica struct {
 	engine     *storage.Engine
 	desc       kv.RangeDescriptor
 	lease      kv.Lease
+	expiration time.Duration
 	leaseEnd   hlc.Timestamp
 	threshold  hlc.Timestamp
 	closed     hlc.Timestamp // for follower reads
@@ -81,7 +82,7 @@ func (r *fakeReplica) Closed() hlc.Timestamp             { return r.closed }
 func (r *fakeReplica) PromisedClosed() hlc.Timestamp     { return r.promised }
 func (r *fakeReplica) Observable() hlc.Timestamp         { return r.merged }
 func (r *fakeReplica) Requests() batcheval.Requests      { return r }
-func (r *fakeReplica) TxnExpiration() time.Duration      { return evalExpiration }
+func (r *fakeReplica) TxnExpiration() time.Duration      { return r.expiration }
 
 func (r *fakeReplica) HandleQuery(*concurrency.Ticket, *kv.Txn) bool { return false }
 func (r *fakeReplica) Dependents(keys.TxnID) []keys.TxnID            { return nil }

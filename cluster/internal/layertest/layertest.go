@@ -3,6 +3,7 @@ package layertest
 import (
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"strings"
 
 	"simulacrum/sim/env"
@@ -58,4 +59,14 @@ func drawMix(intN func(n int) int, actions []action) []func() {
 		}
 	}
 	return mix
+}
+
+// inputObserver is implemented by the environment of the tests that check which options are drawn.
+type inputObserver interface{ observeInput(reflect.Value) }
+
+// noteInput reports a value that is passed to the tested layer, if p is an inputObserver.
+func noteInput[T any](p env.Process, input T) {
+	if observer, ok := p.(inputObserver); ok {
+		observer.observeInput(reflect.ValueOf(input))
+	}
 }

@@ -14,6 +14,7 @@ import (
 type lockRequest struct {
 	id       int
 	txn      kv.TxnMeta // zero without a transaction
+	sender   *kv.Txn    // the present state of that transaction, or nil
 	parts    []lockPart
 	task     env.Task
 	ticket   *concurrency.Ticket // nil while it waits
@@ -70,16 +71,18 @@ func (r *lockRequest) conflicts(o *lockRequest) bool {
 	})
 }
 
+// arrive draws a request, starts it, and keeps it for deliverCopy.
 func (x *lockTest) arrive() {
 	if len(x.requests) == maxLockRequests {
 		x.finishOne()
 		return
 	}
-	r, ba := &lockRequest{id: x.calls}, &kv.BatchRequest{}
+	r, ba := lockRequest{}, &kv.BatchRequest{}
 	strengths := []kv.LockStrength{kv.LockNone, kv.LockIntent}
 	if i := x.rng.IntN(len(x.txns) + 1); i < len(x.txns) {
 		x.txns[i].Sequence++
 		r.txn, ba.Txn = x.txns[i].TxnMeta, x.txns[i].Clone()
+		r.sender = x.txns[i]
 		strengths = append(strengths, kv.LockIntent, kv.LockShared, kv.LockShared, kv.LockExclusive, kv.LockKeyShare, kv.LockForUpdate, kv.LockProbe)
 	}
 	for range 1 + x.rng.IntN(1+x.rng.IntN(3)) {
@@ -89,6 +92,23 @@ func (x *lockTest) arrive() {
 		}
 		r.parts, ba.Requests = append(r.parts, p), append(ba.Requests, p.request())
 	}
+	switch x.rng.IntN(12) {
+	case 0:
+		ba.WaitPolicy = kv.WaitError
+	case 1:
+		ba.LockTimeout = x.drawDuration()
+	}
+	if r.txn.MixedLevels && x.rng.IntN(4) == 0 {
+		ba.Waited = x.drawDuration()
+	}
+	x.copies = append(x.copies, func() { x.start(r, ba) })
+	x.start(r, ba)
+}
+
+// start sequences a copy of a request in a new task.
+func (x *lockTest) start(request lockRequest, ba *kv.BatchRequest) {
+	r := &request
+	r.id = x.calls
 	x.log("request %d of %s, sequence %d: %s", r.id, kv.FormatTxnID(r.txn.ID), r.txn.Sequence, &kv.BatchRequest{Requests: ba.Requests})
 	quick := x.rng.IntN(3) > 0
 	x.requests = append(x.requests, r)
@@ -99,16 +119,22 @@ func (x *lockTest) arrive() {
 	})
 }
 
-// sequence gets a ticket for r. Like an evaluation, it reports replicated locks that the table has missed.
+// sequence gets a ticket for r, unless r gives up. Like an evaluation, it
+// reports replicated locks that the table has missed.
 func (x *lockTest) sequence(t env.Task, r *lockRequest, ba *kv.BatchRequest) {
 	var req concurrency.Request
 	req.Set(ba, hlc.Timestamp{Wall: lockReadTS})
+	noteInput(x.env, req)
+	mayGiveUp := ba.WaitPolicy == kv.WaitError || ba.LockTimeout > 0
 	var ticket *concurrency.Ticket
 	for range 10 * maxLogged {
 		var err *kv.Error
 		if ticket, _, err = x.seq.Sequence(t, ticket, &req); r.canceled || err != nil {
 			if err == nil {
 				x.seq.Finish(ticket)
+			} else if mayGiveUp && err.Kind == kv.LockConflict {
+				x.log("request %d gives up", r.id)
+				x.remove(r)
 			} else if !r.canceled {
 				x.fail("request %d: %v", r.id, err)
 			}
@@ -149,11 +175,16 @@ func (x *lockTest) finishOne() {
 	}
 }
 
-// finish takes the locks of r, on some of the keys of a span.
+// finish takes the locks of r, on some of the keys of a span. A copy from an earlier epoch, or of a
+// request that was rolled back, takes none, as if its evaluation had failed.
 func (x *lockTest) finish(r *lockRequest) {
+	takesLocks := r.sender != nil && r.txn.Epoch == r.sender.Epoch && !r.sender.SeqIgnored(r.txn.Sequence)
 	for _, p := range r.parts {
+		if !takesLocks || p.Lock == kv.LockNone || p.Lock == kv.LockProbe {
+			continue
+		}
 		for _, k := range x.keys {
-			if r.txn.ID != (kv.TxnID{}) && p.Lock != kv.LockNone && p.Lock != kv.LockProbe && p.span.ContainsKey(k) && (p.span.IsPoint() || x.rng.IntN(2) == 0) {
+			if p.span.ContainsKey(k) && (p.span.IsPoint() || x.rng.IntN(2) == 0) {
 				x.acquire(kv.Lock{Key: k, Txn: r.txn, Strength: p.Lock, Durability: p.Durability})
 			}
 		}

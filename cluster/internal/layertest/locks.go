@@ -11,8 +11,8 @@ import (
 	"simulacrum/sim/env"
 )
 
-// lockTest sends requests through a concurrency.Sequencer, and plays the replica around it. Pushes never
-// return, since in a cluster their outcome hides a lost wake-up.
+// lockTest sends requests through a concurrency.Sequencer, and plays the replica around it. Pushes that
+// wait never return, since in a cluster their outcome hides a lost wake-up.
 type lockTest struct {
 	*bench
 	cfg      concurrency.Config
@@ -24,6 +24,7 @@ type lockTest struct {
 	txns     []*kv.Txn
 	held     []kv.Lock
 	requests []*lockRequest
+	copies   []func() // each repeats an earlier request or update
 }
 
 const (
@@ -32,17 +33,19 @@ const (
 	lockReadTS = 3
 )
 
+// checkLocks checks exclusion and wake-ups in a lock table with drawn limits and delays.
 func checkLocks(b *bench) {
 	x := &lockTest{bench: b, keys: b.points(), mixed: b.rng.IntN(4) == 0}
 	x.cfg = concurrency.Config{Env: b.env, Clock: hlc.NewClock(b.env, 0), Transactions: x,
-		Tunables: &concurrency.Tunables{LockLimit: b.rng.IntN(2) * (1 + b.rng.IntN(4)), LivenessDelay: time.Hour, DeadlockDelay: time.Hour}}
+		Tunables: &concurrency.Tunables{LockLimit: b.rng.IntN(2) * (1 + b.rng.IntN(4)), LivenessDelay: x.drawPushDelay(), DeadlockDelay: x.drawPushDelay()}}
+	noteInput(b.env, x.cfg)
 	x.seq = concurrency.NewSequencer(&x.cfg)
 	for range 2 + b.rng.IntN(4) {
 		x.txns = append(x.txns, x.begin())
 	}
 	b.log("a lock table with the limit %d; MixedLevels: %t", x.cfg.Tunables.LockLimit, x.mixed)
 	b.run([]action{{12, x.arrive}, {6, x.finishOne}, {2, x.cancelOne}, {4, x.endTxn}, {4, x.resolve}, {2, x.push}, {2, x.rollBack},
-		{1, x.restart}, {1, x.changeLease}, {1, x.splitAndMerge}}, x.check)
+		{1, x.restart}, {1, x.changeLease}, {1, x.splitAndMerge}, {4, x.deliverCopy}}, x.check)
 	for len(x.requests) > 0 {
 		x.cancel(x.requests[0])
 	}
@@ -54,16 +57,46 @@ func checkLocks(b *bench) {
 	}
 }
 
+// drawDuration returns the time of up to some dozen calls.
+func (x *lockTest) drawDuration() time.Duration { return time.Microsecond << x.rng.IntN(7) }
+
+// drawPushDelay mostly returns a delay that never ends, because its timer could hide a lost wake-up.
+func (x *lockTest) drawPushDelay() time.Duration {
+	if x.rng.IntN(8) > 0 {
+		return time.Hour
+	}
+	return x.drawDuration() - time.Microsecond
+}
+
+// deliverCopy repeats any earlier request or update, whatever has become of its transaction or the lease.
+func (x *lockTest) deliverCopy() {
+	if len(x.copies) > 0 && len(x.requests) < maxLockRequests {
+		x.log("a late copy arrives")
+		x.copies[x.rng.IntN(len(x.copies))]()
+	}
+}
+
+// begin returns a transaction with the next ID, and a drawn priority and isolation level.
 func (x *lockTest) begin() *kv.Txn {
 	x.lastID++
 	ts := hlc.Timestamp{Wall: lockReadTS}
 	txn := kv.NewTxn(kv.TxnID{x.lastID}, "", 1, ts, ts)
 	txn.Key, txn.MixedLevels, txn.WriteTS.Wall = letter(0), x.mixed, 1
+	txn.MinTS.Wall = 1 + x.rng.Int64N(lockReadTS) // it orders the holders of a row
+	if x.rng.IntN(8) == 0 {
+		txn.Priority = []int32{kv.MinPriority, kv.MaxPriority}[x.rng.IntN(2)]
+	}
+	if x.mixed {
+		txn.Isolation = []kv.Isolation{kv.Serializable, kv.RepeatableRead, kv.ReadCommitted}[x.rng.IntN(3)]
+	}
 	return txn
 }
 
-// PushTxn implements concurrency.Transactions.
-func (x *lockTest) PushTxn(t env.Task, _ *kv.PushTxnRequest, _ kv.WaitPolicy) (*kv.Txn, *kv.Error) {
+// PushTxn implements concurrency.Transactions. The pushee is always alive.
+func (x *lockTest) PushTxn(t env.Task, _ *kv.PushTxnRequest, policy kv.WaitPolicy) (*kv.Txn, *kv.Error) {
+	if policy == kv.WaitError {
+		return nil, kv.Errorf(kv.TransactionPush, "the pushee is alive")
+	}
 	return nil, kv.Errorf(kv.Timeout, "%v", t.Sleep(time.Hour))
 }
 
@@ -87,9 +120,10 @@ func (x *lockTest) active(id kv.TxnID) bool {
 	return slices.ContainsFunc(x.txns, func(txn *kv.Txn) bool { return txn.ID == id })
 }
 
-// update applies u to the model and to the sequencer.
+// update applies u to the model and to the sequencer, and keeps it for deliverCopy.
 func (x *lockTest) update(u kv.LockUpdate) {
 	x.log("update %s", u)
+	x.copies = append(x.copies, func() { x.update(u) })
 	var kept []kv.Lock
 	for _, l := range x.held {
 		if l.Txn.ID == u.Txn.ID && u.Span.ContainsKey(l.Key) {

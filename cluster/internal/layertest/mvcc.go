@@ -47,23 +47,23 @@ func (x *MVCC) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err erro
 	return checkMVCC(t, &x.scratchStore, x.Swarm, func(n int, _ string) int { return rng.IntN(n) })
 }
 
-// checkMVCC empties the engine, and then lets a few serializable transactions read, write, lock, roll
+// checkMVCC empties the engine, and then lets a few transactions read, write, lock, roll
 // back, restart and end in any order. It compares each result, all versions and the statistics with a
 // model. draw returns a number below n.
 func checkMVCC(t env.Task, s *scratchStore, choices *swarm.Choices, draw func(n int, label string) int) (calls int, err error) {
 	var b storage.Batch
 	b.DeleteRange(mvcc.EncodeSpan(allKeys()))
 	s.engine.Commit(&b, false, nil)
-	m := &machine{task: t, eng: s.engine, draw: draw, model: txnModel{}, span: allKeys(), spread: 30, keys: []string{"b", "b\x00", "\x01", "c", "d"}}
+	m := &machine{task: t, process: s.env, eng: s.engine, draw: draw, model: txnModel{}, span: allKeys(), spread: 30, keys: []string{"b", "b\x00", "\x01", "c", "d"}}
 	choices.BeginRound()
 	source := func(name string) func(int) int { return choices.Source(name, func(n int) int { return draw(n, name) }) }
 	m.keys = m.keys[:1+source("keys")(len(m.keys))]
 	for n := range 1 + source("transactions")(3) {
-		ts := m.time("begin")
-		m.txns, m.seqs = append(m.txns, kv.NewTxn(kv.TxnID{byte(n + 1)}, "", 1, ts, ts)), append(m.seqs, 0)
+		m.txns = append(m.txns, m.beginTxn(kv.TxnID{byte(n + 1)}))
+		m.seqs = append(m.seqs, 0)
 	}
 	mix := drawMix(source("weights"), []action{
-		{6, m.txnWrite}, {2, m.plainWrite}, {2, m.replay}, {2, m.deleteRange}, {2, m.acquire}, {2, m.rollback}, {1, m.restart},
+		{6, m.txnWrite}, {2, m.plainWrite}, {4, m.replay}, {2, m.deleteRange}, {2, m.acquire}, {2, m.rollback}, {1, m.restart},
 		{2, m.move}, {5, m.resolve}, {2, m.resolveLate}, {1, m.collect}, {3, m.get}, {4, m.scan}, {2, m.refresh}, {2, m.query},
 		{2, func() { m.readFromFailingDisk(s.fs) }},
 	})
@@ -79,6 +79,7 @@ func checkMVCC(t env.Task, s *scratchStore, choices *swarm.Choices, draw func(n 
 type machine struct {
 	callLog
 	task    env.Task
+	process env.Process
 	eng     *storage.Engine
 	draw    func(n int, label string) int
 	model   txnModel
@@ -88,6 +89,7 @@ type machine struct {
 	done    []operation     // the successful writes of transactions
 	by      []int           // the transaction of each of done
 	records []kv.LockUpdate // earlier states of the transactions, which a pusher may have read
+	copies  []func()        // each repeats an earlier request of a transaction, as it was sent
 	stats   mvcc.Stats
 	span    keys.Span     // contains keys, and nothing else that the engine stores
 	floor   hlc.Timestamp // drawn timestamps are above it, by at most spread
@@ -102,6 +104,20 @@ func (m *machine) keyName() string { return oneOf(m, "key", m.keys...) }
 
 func (m *machine) time(label string) hlc.Timestamp {
 	return hlc.Timestamp{Wall: m.floor.Wall + 1 + int64(m.draw(m.spread, label))}
+}
+
+// beginTxn returns a transaction with a drawn timestamp and isolation level.
+func (m *machine) beginTxn(id kv.TxnID) *kv.Txn {
+	ts := m.time("begin")
+	t := kv.NewTxn(id, "", 1, ts, ts)
+	t.Isolation = oneOf(m, "isolation", kv.Serializable, kv.Serializable, kv.Serializable, kv.RepeatableRead, kv.ReadCommitted)
+	t.MixedLevels = t.Isolation.Weak() || m.draw(4, "mixed levels") == 0
+	return t
+}
+
+// readStrength returns the strength of a locking read.
+func (m *machine) readStrength() kv.LockStrength {
+	return oneOf(m, "strength", append(rowLocks(), kv.LockShared, kv.LockExclusive, kv.LockProbe)...)
 }
 
 // checkVersions compares the engine's versions and intents with the model's.

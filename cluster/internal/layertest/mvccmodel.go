@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"maps"
+	"math"
 	"reflect"
 	"slices"
 
@@ -18,6 +19,7 @@ type txnModel map[string]*modelKey
 
 type modelKey struct {
 	versions []mvcc.Value // committed, newest first
+	rowNotes []rowNotes   // for each of versions; may be longer
 	intent   *modelIntent
 	locks    []modelLock
 }
@@ -28,6 +30,7 @@ type modelIntent struct {
 	ts     hlc.Timestamp
 	local  hlc.Timestamp
 	writes []modelWrite // ascending by seq
+	ends   []rowEnd
 }
 
 type modelWrite struct {
@@ -37,9 +40,10 @@ type modelWrite struct {
 }
 
 type modelLock struct {
-	id         byte
-	epoch, seq int32
-	strength   kv.LockStrength
+	id          byte
+	epoch, seq  int32
+	strength    kv.LockStrength
+	mixedLevels bool
 }
 
 // outcome is how an operation ended: "ok", or the kind of its error.
@@ -92,31 +96,65 @@ func idOf(t *kv.Txn) byte {
 	return t.ID[0]
 }
 
-// blocked reports whether the locks of other transactions conflict with an access of strength s that
-// reads up to limit.
-func (k *modelKey) blocked(id byte, s kv.LockStrength, limit hlc.Timestamp) bool {
-	if in := k.intent; in != nil && in.id != id && (s != kv.LockNone || !limit.Less(in.ts)) {
-		return true
-	}
-	return slices.ContainsFunc(k.locks, func(l modelLock) bool {
-		both := s == kv.LockShared && l.strength == kv.LockShared
-		return l.id != id && s != kv.LockNone && !both
-	})
+// rowLockRank returns the position of a strength in PostgreSQL's table of row locks, from 1 for
+// FOR KEY SHARE to 4 for FOR UPDATE. It returns 0 for a read that leaves no lock.
+func rowLockRank(s kv.LockStrength) int {
+	return 1 + slices.Index(rowLocks(), s)
 }
 
-// conflicts counts the locks of other transactions that conflict with strength s.
+func rowLocks() []kv.LockStrength {
+	return []kv.LockStrength{kv.LockKeyShare, kv.LockShared, kv.LockExclusive, kv.LockForUpdate}
+}
+
+// blocks reports whether l conflicts with an access of transaction id. The conflicts in PostgreSQL's
+// table form a triangle. The model does not use kv.LockStrength.Conflicts, which is under test.
+func (l modelLock) blocks(id byte, s kv.LockStrength) bool {
+	return l.id != id && rowLockRank(l.strength)+rowLockRank(s) > rowLockRank(kv.LockForUpdate)
+}
+
+// blocked reports whether other transactions prevent an access of strength s. Their intents prevent
+// a plain read or a key share lock only if they are at or below limit.
+func (k *modelKey) blocked(id byte, s kv.LockStrength, limit hlc.Timestamp) bool {
+	if in := k.intent; in != nil && in.id != id {
+		toleratesIntents := s == kv.LockNone || s == kv.LockKeyShare
+		if !toleratesIntents || in.ts.LessEq(limit) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(k.locks, func(l modelLock) bool { return l.blocks(id, s) })
+}
+
+// intentLimit returns the highest timestamp at which another transaction's intent hides the value from a read.
+func (k *modelKey) intentLimit(ts hlc.Timestamp, o mvcc.ReadOptions) hlc.Timestamp {
+	switch {
+	case k.intentPushedAbove(o.Pushed, ts):
+		return hlc.Timestamp{}
+	case o.FailOnMoreRecent && o.Lock != kv.LockKeyShare:
+		return hlc.Max
+	}
+	return ts.Forward(o.Uncertainty.GlobalLimit)
+}
+
+func (k *modelKey) intentPushedAbove(pushed *kv.PushedTxns, ts hlc.Timestamp) bool {
+	return k.intent != nil && pushed.Above(kv.TxnID{k.intent.id}, ts)
+}
+
+// conflicts counts the locks that a blocked read of strength s reports: those in its way, and all
+// row locks of transactions with MixedLevels.
 func (k *modelKey) conflicts(id byte, s kv.LockStrength) (n int) {
-	if k.intent != nil && k.intent.id != id {
+	onlyRowLockBlocks := s == kv.LockKeyShare && k.blocked(id, s, hlc.Timestamp{})
+	if k.intent != nil && k.intent.id != id && !onlyRowLockBlocks {
 		n++
 	}
 	for _, l := range k.locks {
-		if l.id != id && (s == kv.LockExclusive || s == kv.LockIntent || s == kv.LockShared && l.strength == kv.LockExclusive) {
+		if l.blocks(id, s) || l.mixedLevels {
 			n++
 		}
 	}
 	return n
 }
 
+// read returns what a read at ts sees, or why it fails.
 func (k *modelKey) read(ts hlc.Timestamp, o mvcc.ReadOptions) (mvcc.Value, outcome) {
 	if o.Provisional && k.intent != nil {
 		return k.stored()[0], outcome{what: "ok"}
@@ -124,11 +162,7 @@ func (k *modelKey) read(ts hlc.Timestamp, o mvcc.ReadOptions) (mvcc.Value, outco
 	if o.Committed {
 		k = &modelKey{versions: k.versions}
 	}
-	limit := ts.Forward(o.Uncertainty.GlobalLimit)
-	if o.FailOnMoreRecent {
-		limit = hlc.Max
-	}
-	if k.blocked(idOf(o.Txn), o.Lock, limit) {
+	if k.blocked(idOf(o.Txn), o.Lock, k.intentLimit(ts, o)) {
 		return mvcc.Value{}, outcome{what: "locked"}
 	}
 	if in := k.intent; in != nil && in.id == idOf(o.Txn) {
@@ -160,7 +194,7 @@ func (k *modelKey) read(ts hlc.Timestamp, o mvcc.ReadOptions) (mvcc.Value, outco
 
 // operation is a write of any kind.
 type operation struct {
-	kind     string // put, delete, cput, initput, increment
+	kind     string // put, delete, endrow, cput, initput, increment
 	key      string
 	value    []byte
 	expected []byte
@@ -169,6 +203,9 @@ type operation struct {
 	seq      int32 // of a transaction's write
 	epoch    int32
 	late     bool // sent before its transaction rolled anything back
+
+	movedTo          string // endrow: the new key of the row, if it has one
+	failOnTombstones bool   // of initput
 }
 
 func (op *operation) reads() bool { return op.kind != "put" }
@@ -176,13 +213,16 @@ func (op *operation) reads() bool { return op.kind != "put" }
 // after returns the value that the operation leaves; ok is false if it fails.
 func (op *operation) after(prior mvcc.Value) (exists bool, b []byte, ok bool) {
 	switch op.kind {
-	case "delete":
+	case "delete", "endrow":
 		return false, nil, true
 	case "cput":
 		ok = prior.Exists == op.exists && (!op.exists || bytes.Equal(prior.Bytes, op.expected))
 		return true, op.value, ok
 	case "initput":
-		return true, op.value, !prior.Exists || bytes.Equal(prior.Bytes, op.value)
+		if !prior.Exists {
+			return true, op.value, prior.Timestamp.IsEmpty() || !op.failOnTombstones
+		}
+		return true, op.value, bytes.Equal(prior.Bytes, op.value)
 	case "increment":
 		var n int64
 		if prior.Exists {
@@ -215,7 +255,7 @@ func (k *modelKey) write(t *kv.Txn, ts, local hlc.Timestamp, op *operation) outc
 		if !ok {
 			return outcome{what: "failed"}
 		}
-		k.versions = slices.Insert(k.versions, 0, mvcc.Value{Bytes: b, Exists: exists, Timestamp: ts, Local: local})
+		k.addVersion(mvcc.Value{Bytes: b, Exists: exists, Timestamp: ts, Local: local}, rowNotes{ends: op.rowEnds(0)})
 		return outcome{what: "ok"}
 	}
 	if k.highest(id) > t.Epoch {
@@ -260,6 +300,7 @@ func (k *modelKey) write(t *kv.Txn, ts, local hlc.Timestamp, op *operation) outc
 	// The next write discards those that were rolled back, so that a late copy of one cannot restore it.
 	in.writes = slices.DeleteFunc(in.writes, func(w modelWrite) bool { return t.SeqIgnored(w.seq) })
 	in.writes = append(in.writes, modelWrite{t.Sequence, exists, b})
+	in.ends = slices.Concat(in.ends, op.rowEnds(t.Sequence))
 	k.intent = in
 	k.locks = slices.DeleteFunc(k.locks, func(l modelLock) bool { return l.id == id && l.epoch < t.Epoch })
 	return outcome{what: "ok"}
@@ -279,21 +320,22 @@ func (k *modelKey) highest(id byte) int32 {
 	return epoch
 }
 
+// lock takes a replicated row lock, unless the transaction holds one that is as strong.
 func (k *modelKey) lock(t *kv.Txn, s kv.LockStrength) outcome {
 	id := idOf(t)
-	if k.blocked(id, s, hlc.Max) {
+	if k.blocked(id, s, hlc.Timestamp{}) {
 		return outcome{what: "locked"}
 	}
 	if k.highest(id) > t.Epoch {
 		return outcome{what: "stale"}
 	}
 	for _, l := range k.locks {
-		if l.id == id && l.epoch == t.Epoch && l.strength >= s && !t.SeqIgnored(l.seq) {
+		if l.id == id && l.epoch == t.Epoch && rowLockRank(l.strength) >= rowLockRank(s) && !t.SeqIgnored(l.seq) {
 			return outcome{what: "ok"}
 		}
 	}
 	k.locks = slices.DeleteFunc(k.locks, func(l modelLock) bool { return l.id == id && (l.epoch < t.Epoch || l.strength == s) })
-	k.locks = append(k.locks, modelLock{id, t.Epoch, t.Sequence, s})
+	k.locks = append(k.locks, modelLock{id, t.Epoch, t.Sequence, s, t.MixedLevels})
 	if k.intent != nil && k.intent.id == id && k.intent.epoch < t.Epoch {
 		k.intent = nil // it is obsolete, and would block others
 	}
@@ -303,22 +345,29 @@ func (k *modelKey) lock(t *kv.Txn, s kv.LockStrength) outcome {
 	return outcome{what: "ok"}
 }
 
+// resolve applies the state of a transaction to its locks and its intent.
 func (k *modelKey) resolve(u kv.LockUpdate) {
-	id, over := u.Txn.ID[0], u.Status == kv.Committed || u.Status == kv.Aborted
-	k.locks = slices.DeleteFunc(k.locks, func(l modelLock) bool { return l.id == id && (over || l.epoch < u.Txn.Epoch) })
-	in := k.intent
-	switch {
-	case in == nil || in.id != id:
-	case u.Status == kv.Committed && in.epoch == u.Txn.Epoch && !u.Txn.WriteTS.Less(in.ts):
-		if w, ok := in.last(1<<30, u.IgnoredSeqs); ok {
-			k.versions = slices.Insert(k.versions, 0, mvcc.Value{Bytes: w.bytes, Exists: w.exists, Timestamp: u.Txn.WriteTS, Local: in.local})
-		}
-		k.intent = nil
-	case over, in.epoch < u.Txn.Epoch:
-		k.intent = nil
-	case u.Status == kv.Pending:
-		in.ts = in.ts.Forward(u.Txn.WriteTS)
+	id := u.Txn.ID[0]
+	// Only a transaction with MixedLevels releases what it has rolled back before it ends.
+	released := func(epoch int32, rolledBack bool) bool {
+		early := u.Txn.MixedLevels && epoch == u.Txn.Epoch && rolledBack
+		return u.Status.Finalized() || epoch < u.Txn.Epoch || early
 	}
+	if in := k.intent; in != nil && in.id == id {
+		w, hasWrite := in.last(math.MaxInt32, u.IgnoredSeqs)
+		committed := u.Status == kv.Committed && in.epoch == u.Txn.Epoch && in.ts.LessEq(u.Txn.WriteTS)
+		if committed && hasWrite {
+			k.addVersion(mvcc.Value{Bytes: w.bytes, Exists: w.exists, Timestamp: u.Txn.WriteTS, Local: in.local}, k.notesAtCommit(u.IgnoredSeqs))
+		}
+		if released(in.epoch, !hasWrite) {
+			k.intent = nil
+		} else if u.Status == kv.Pending {
+			in.ts = in.ts.Forward(u.Txn.WriteTS)
+		}
+	}
+	k.locks = slices.DeleteFunc(k.locks, func(l modelLock) bool {
+		return l.id == id && released(l.epoch, kv.SeqIgnored(u.IgnoredSeqs, l.seq))
+	})
 }
 
 // collect removes the versions that no read above the threshold sees.
@@ -338,11 +387,12 @@ func (k *modelKey) collect(threshold hlc.Timestamp) {
 	k.versions = kept
 }
 
-func (k *modelKey) refresh(from, to hlc.Timestamp, id byte) outcome {
+// refresh returns whether a read of transaction id at from is still valid at to.
+func (k *modelKey) refresh(from, to hlc.Timestamp, id byte, pushed *kv.PushedTxns) outcome {
 	if slices.ContainsFunc(k.versions, func(v mvcc.Value) bool { return from.Less(v.Timestamp) && v.Timestamp.LessEq(to) }) {
 		return outcome{what: "changed"}
 	}
-	if in := k.intent; in != nil && in.id != id && in.ts.LessEq(to) {
+	if k.blocked(id, kv.LockNone, to) && !k.intentPushedAbove(pushed, to) {
 		return outcome{what: "locked"}
 	}
 	return outcome{what: "ok"}

@@ -11,6 +11,7 @@ import (
 	"simulacrum/db/mvcc"
 )
 
+// options draws the options and the timestamp of a read.
 func (m *machine) options() (mvcc.ReadOptions, hlc.Timestamp) {
 	o, ts := mvcc.ReadOptions{}, m.time("read")
 	if n := m.draw(len(m.txns)+1, "reader"); n > 0 {
@@ -28,10 +29,32 @@ func (m *machine) options() (mvcc.ReadOptions, hlc.Timestamp) {
 	}
 	if m.draw(4, "locking") == 0 {
 		o.FailOnMoreRecent = true
-		o.Lock = kv.LockStrength(m.draw(3, "strength"))
+		o.Lock = oneOf(m, "lock", kv.LockNone, m.readStrength(), m.readStrength())
 	}
 	o.SkipLocked = m.draw(5, "skip") == 0
+	if o.SkipLocked && m.draw(2, "lock in memory") == 0 {
+		o.Skips = memoryLock(m.keyName())
+	}
+	if o.Lock == kv.LockNone && m.draw(8, "ignore locks") == 0 {
+		o.Committed = true
+		o.Provisional = m.draw(2, "provisional") == 0
+	}
+	o.Pushed = m.pushedTxns()
+	o.MaxLocks = m.draw(3, "max locks")
+	noteInput(m.process, o)
 	return o, ts
+}
+
+// pushedTxns returns nil, or a transaction that a reader has pushed without moving its intents.
+func (m *machine) pushedTxns() *kv.PushedTxns {
+	if m.draw(4, "has pushed") > 0 {
+		return nil
+	}
+	pushee := oneOf(m, "pushee", m.txns...).TxnMeta
+	pushee.WriteTS = m.time("push")
+	pushed := &kv.PushedTxns{}
+	pushed.Add(pushee)
+	return pushed
 }
 
 func describeOptions(o mvcc.ReadOptions) string {
@@ -39,12 +62,18 @@ func describeOptions(o mvcc.ReadOptions) string {
 	if t := o.Txn; t != nil {
 		reader = fmt.Sprintf("txn %d epoch %d seq %d", t.ID[0], t.Epoch, t.Sequence)
 	}
-	return fmt.Sprintf("%s, uncertainty %+v, lock %v, FailOnMoreRecent %t, SkipLocked %t", reader, o.Uncertainty, o.Lock, o.FailOnMoreRecent, o.SkipLocked)
+	pushed := o.Pushed
+	o.Txn, o.Pushed = nil, nil // a nested pointer would print as an address
+	return fmt.Sprintf("%s, pushed %v, %+v", reader, pushed, o)
 }
 
+// get checks a point read, and for a transaction also the history of the row.
 func (m *machine) get() {
 	o, ts := m.options()
 	name := m.keyName()
+	if o.Txn != nil {
+		m.checkRowChange(name, o.Txn)
+	}
 	v, err := mvcc.GetWith(m.eng, keys.Key(name), ts, o)
 	if errors.Is(err, errInjected) {
 		return
@@ -68,8 +97,8 @@ func (m *machine) scan() {
 	if s.Key.Equal(s.EndKey) {
 		s = allKeys()
 	}
-	l := mvcc.Limit{Keys: int64(m.draw(4, "max keys"))}
-	o.MaxLocks = m.draw(3, "max locks")
+	l := mvcc.Limit{Keys: int64(m.draw(4, "max keys")), Bytes: oneOf[int64](m, "max bytes", 0, 0, 0, 1, 3, 6)}
+	noteInput(m.process, l)
 	scan, reverse := mvcc.ScanWith, m.draw(2, "reverse") == 0
 	if reverse {
 		scan = mvcc.ReverseScanWith
@@ -91,11 +120,12 @@ func sameRow(a, b kv.KeyValue) bool {
 func (m *machine) refresh() {
 	from, to := m.time("from"), m.time("to")
 	id := byte(m.draw(4, "who"))
-	err := mvcc.Refresh(m.eng, allKeys(), from, to, kv.TxnID{id})
+	pushed := m.pushedTxns()
+	err := mvcc.RefreshBeneath(m.eng, allKeys(), from, to, kv.TxnID{id}, pushed)
 	if errors.Is(err, errInjected) {
 		return
 	}
-	want := m.model.refresh(allKeys(), from, to, id)
+	want := m.model.refresh(allKeys(), from, to, id, pushed)
 	got := outcome{what: "ok"}
 	var failed *mvcc.RefreshError
 	var locked *mvcc.LockConflictError

@@ -73,10 +73,10 @@ func (m txnModel) deleteRange(t *kv.Txn, s keys.Span, ts, local hlc.Timestamp, l
 }
 
 // refresh refreshes each key of s. A change takes precedence over a lock.
-func (m txnModel) refresh(s keys.Span, from, to hlc.Timestamp, id byte) outcome {
+func (m txnModel) refresh(s keys.Span, from, to hlc.Timestamp, id byte, pushed *kv.PushedTxns) outcome {
 	out := outcome{what: "ok"}
 	for _, name := range m.within(s) {
-		if o := m[name].refresh(from, to, id); out.what == "ok" || o.what == "changed" {
+		if o := m[name].refresh(from, to, id, pushed); out.what == "ok" || o.what == "changed" {
 			out = o
 		}
 	}

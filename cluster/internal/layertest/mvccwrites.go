@@ -45,6 +45,7 @@ func outcomeOf(err error) outcome {
 func (m *machine) commit(w *mvcc.Writer, f func(w *mvcc.Writer) error) error {
 	var b storage.Batch
 	w.Reader, w.Batch = m.eng.NewOverlay(&b), &b
+	noteInput(m.process, w)
 	err := f(w)
 	if err == nil {
 		m.eng.Commit(&b, false, nil)
@@ -58,9 +59,10 @@ func (m *machine) commit(w *mvcc.Writer, f func(w *mvcc.Writer) error) error {
 
 func (m *machine) operation() operation {
 	return operation{
-		kind: oneOf(m, "kind", "put", "put", "delete", "cput", "initput", "increment"),
+		kind: oneOf(m, "kind", "put", "put", "delete", "endrow", "cput", "initput", "increment"),
 		key:  m.keyName(), value: fmt.Appendf(nil, "v%d", m.draw(4, "value")), expected: fmt.Appendf(nil, "v%d", m.draw(4, "expected")),
 		exists: m.draw(2, "exists") == 0, by: int64(m.draw(5, "by")),
+		movedTo: oneOf(m, "moved to", "", "x", "y"), failOnTombstones: m.draw(2, "fail on tombstones") == 0,
 	}
 }
 
@@ -71,10 +73,12 @@ func do(w *mvcc.Writer, op *operation, ts hlc.Timestamp) (err error) {
 		return w.Put(k, ts, op.value)
 	case "delete":
 		_, err = w.Delete(k, ts)
+	case "endrow":
+		_, err = w.EndRow(k, ts, keys.Key(op.movedTo))
 	case "cput":
 		err = w.ConditionalPut(k, ts, op.value, op.expected, op.exists)
 	case "initput":
-		err = w.InitPut(k, ts, op.value, false)
+		err = w.InitPut(k, ts, op.value, op.failOnTombstones)
 	case "increment":
 		_, err = w.Increment(k, ts, op.by)
 	}
@@ -108,18 +112,25 @@ func (m *machine) txnWrite() {
 	}
 }
 
+// execute sends a write with the present timestamps of the nth transaction.
 func (m *machine) execute(n int, op operation) outcome {
 	t := m.txns[n].Clone()
 	t.Sequence, t.Epoch = op.seq, op.epoch
 	if op.late {
 		t.IgnoredSeqs = nil
 	}
+	m.copies = append(m.copies, func() { m.writeAs(t, op) })
+	return m.writeAs(t, op)
+}
+
+// writeAs makes a write of t, and compares its outcome with the model.
+func (m *machine) writeAs(t *kv.Txn, op operation) outcome {
 	local := m.local()
 	w := &mvcc.Writer{Local: local, Txn: t}
 	got := outcomeOf(m.commit(w, func(w *mvcc.Writer) error { return do(w, &op, t.ReadTS) }))
 	k := m.model.key(op.key)
 	want := k.write(t, t.ReadTS, local, &op)
-	m.log("txn %d epoch %d seq %d reads at %v writes at %v: %s %q %q: %v", n+1, op.epoch, op.seq, t.ReadTS, t.WriteTS, op.kind, op.key, op.value, got)
+	m.log("txn %d epoch %d seq %d reads at %v writes at %v: %s %q %q: %v", t.ID[0], op.epoch, op.seq, t.ReadTS, t.WriteTS, op.kind, op.key, op.value, got)
 	if got != want {
 		m.fail("%v, want %v", got, want)
 	} else if got.what == "ok" && w.Written != k.intent.ts {
@@ -128,8 +139,29 @@ func (m *machine) execute(n int, op operation) outcome {
 	return got
 }
 
-// replay repeats a write of any epoch, sometimes with another value.
+// deliver makes a request now, and keeps it so that a copy can arrive at any later time.
+func (m *machine) deliver(request func()) {
+	m.copies = append(m.copies, request)
+	request()
+}
+
+// nextRequest returns a drawn transaction as its next request carries it.
+func (m *machine) nextRequest() *kv.Txn {
+	n := m.draw(len(m.txns), "txn")
+	m.seqs[n]++
+	t := m.txns[n].Clone()
+	t.Sequence = m.seqs[n]
+	return t
+}
+
+// replay delivers a late copy of any request. Or it retries a write of any epoch with the present
+// timestamps, sometimes with another value.
 func (m *machine) replay() {
+	if len(m.copies) > 0 && m.draw(2, "exact copy") == 0 {
+		m.log("a late copy arrives")
+		oneOf(m, "copy", m.copies...)()
+		return
+	}
 	if len(m.done) == 0 {
 		return
 	}
@@ -143,11 +175,13 @@ func (m *machine) replay() {
 }
 
 func (m *machine) deleteRange() {
-	n := m.draw(len(m.txns), "txn")
-	m.seqs[n]++
-	t := m.txns[n].Clone()
-	t.Sequence = m.seqs[n]
+	t := m.nextRequest()
 	limit := int64(m.draw(3, "limit"))
+	m.deliver(func() { m.deleteRangeAs(t, limit) })
+}
+
+// deleteRangeAs deletes up to limit keys for t, and compares the outcome with the model.
+func (m *machine) deleteRangeAs(t *kv.Txn, limit int64) {
 	local := m.local()
 	var deleted []keys.Key
 	err := m.commit(&mvcc.Writer{Local: local, Txn: t}, func(w *mvcc.Writer) (err error) {
@@ -157,7 +191,7 @@ func (m *machine) deleteRange() {
 	after := m.model.clone()
 	rows, _, want := after.deleteRange(t, allKeys(), t.ReadTS, local, limit)
 	got := outcomeOf(err)
-	m.log("txn %d seq %d deletes %d keys: %v, %v", n+1, t.Sequence, limit, deleted, got)
+	m.log("txn %d seq %d deletes %d keys: %v, %v", t.ID[0], t.Sequence, limit, deleted, got)
 	if got != want || err == nil && len(deleted) != len(rows) {
 		m.fail("%v, want %v, %d keys", got, want, len(rows))
 	}
@@ -167,14 +201,16 @@ func (m *machine) deleteRange() {
 }
 
 func (m *machine) acquire() {
-	n, name := m.draw(len(m.txns), "txn"), m.keyName()
-	m.seqs[n]++
-	t := m.txns[n].Clone()
-	t.Sequence = m.seqs[n]
-	s := kv.LockShared + kv.LockStrength(m.draw(2, "strength"))
+	t := m.nextRequest()
+	name, strength := m.keyName(), oneOf(m, "strength", rowLocks()...)
+	m.deliver(func() { m.acquireAs(t, name, strength) })
+}
+
+// acquireAs takes a row lock for t, and compares the outcome with the model.
+func (m *machine) acquireAs(t *kv.Txn, name string, s kv.LockStrength) {
 	got := outcomeOf(m.commit(&mvcc.Writer{Txn: t}, func(w *mvcc.Writer) error { return w.AcquireLock(keys.Key(name), s) }))
 	want := m.model.key(name).lock(t, s)
-	m.log("txn %d locks %q %v: %v", n+1, name, s, got)
+	m.log("txn %d locks %q %v: %v", t.ID[0], name, s, got)
 	if got != want {
 		m.fail("%v, want %v", got, want)
 	}
@@ -191,8 +227,10 @@ func (m *machine) rollback() {
 	m.log("txn %d rolls back %v", n+1, m.txns[n].IgnoredSeqs)
 }
 
-func (m *machine) restart() {
-	n := m.draw(len(m.txns), "txn")
+func (m *machine) restart() { m.restartTxn(m.draw(len(m.txns), "txn")) }
+
+// restartTxn starts the next epoch of the nth transaction.
+func (m *machine) restartTxn(n int) {
 	m.records = append(m.records, kv.UpdateOf(m.txns[n].Clone(), allKeys()))
 	m.txns[n].Restart(1, m.time("restart"))
 	m.seqs[n] = 0
@@ -220,33 +258,51 @@ func (m *machine) resolve() {
 	if u.Status == kv.Pending || m.draw(4, "other timestamp") == 0 {
 		u.Txn.WriteTS = m.time("resolve")
 	}
-	m.log("txn %d is %v at %v epoch %d without %v", n+1, u.Status, u.Txn.WriteTS, u.Txn.Epoch, u.IgnoredSeqs)
-	if !u.Status.Finalized() && m.draw(2, "point") == 0 {
-		m.resolveKey(u)
-		return
-	}
-	limit := int64(m.draw(3, "limit"))
-	for s := allKeys(); s.Key != nil && m.err == nil; {
-		err := m.commit(&mvcc.Writer{}, func(w *mvcc.Writer) (err error) {
-			var changed int64
-			changed, s, err = w.ResolveIntentRange(s, u, limit)
-			if limit > 0 && (changed > limit || s.Key != nil && changed < limit) {
-				m.fail("%d of %d intents, and the rest is %v", changed, limit, s)
-			}
-			return err
-		})
-		m.succeeded(err)
-	}
-	for _, name := range m.model.names() {
-		m.model[name].resolve(u)
-	}
+	noteInput(m.process, u)
+	point := !u.Status.Finalized() && m.draw(2, "point") == 0
+	m.deliver(func() {
+		m.log("txn %d is %v at %v epoch %d without %v", n+1, u.Status, u.Txn.WriteTS, u.Txn.Epoch, u.IgnoredSeqs)
+		if point {
+			m.resolveKey(u)
+		} else {
+			m.resolveAll(u)
+		}
+	})
 	if u.Status.Finalized() {
-		ts := m.time("begin")
-		id := t.ID
 		// The ID is reused with a higher epoch, so that replays are not taken for new writes.
-		m.txns[n] = kv.NewTxn(id, "", 1, ts, ts)
+		m.txns[n] = m.beginTxn(t.ID)
 		m.txns[n].Epoch = t.Epoch + 1
 		m.seqs[n] = 0
+	}
+}
+
+// resolveAll resolves a transaction's locks in one or more batches. It may stop between any two.
+// That is the state after a power loss, because the engine recovers a prefix of its commits.
+func (m *machine) resolveAll(u kv.LockUpdate) {
+	limit := int64(m.draw(3, "limit"))
+	for rest := allKeys(); rest.Key != nil && m.err == nil; {
+		span := rest
+		var changed int64
+		m.succeeded(m.commit(&mvcc.Writer{}, func(w *mvcc.Writer) (err error) {
+			changed, rest, err = w.ResolveIntentRange(span, u, limit)
+			return err
+		}))
+		hasRest := rest.Key != nil
+		if hasRest {
+			span.EndKey = rest.Key
+		}
+		exceedsLimit := limit > 0 && changed > limit
+		stopsEarly := hasRest && (limit == 0 || changed < limit)
+		if exceedsLimit || stopsEarly {
+			m.fail("%d of %d intents, and the rest is %v", changed, limit, rest)
+		}
+		for _, name := range m.model.within(span) {
+			m.model[name].resolve(u)
+		}
+		if hasRest && m.draw(4, "interrupted") == 0 {
+			m.log("the resolution stops before %s", rest.Key)
+			return
+		}
 	}
 }
 

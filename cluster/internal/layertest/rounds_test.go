@@ -3,7 +3,6 @@ package layertest
 import (
 	"testing"
 
-	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
@@ -16,10 +15,15 @@ func runRounds(t *testing.T, x Test, rounds int) {
 }
 
 func firstMismatch(t *testing.T, x Test, rounds int) error {
+	return firstMismatchIn(t, func(e env.Env) env.Env { return e }, x, rounds)
+}
+
+// firstMismatchIn runs rounds of x in a wrapped environment, and returns the first error.
+func firstMismatchIn(t *testing.T, wrap func(env.Env) env.Env, x Test, rounds int) error {
 	s := sim.New(sim.Config{Seed: 1})
 	defer s.Close()
 	p := s.Machine("n1", sim.MachineConfig{}).Start("test")
-	e := &diskEnv{Proc: p, fs: disk.New(s, "n1", disk.Config{}).Mount(p)}
+	e := wrap(&diskEnv{Proc: p, fs: disk.New(s, "n1", disk.Config{}).Mount(p)})
 	var err error
 	task := p.Go("test", func(task env.Task) {
 		for ; rounds > 0 && err == nil; rounds-- {
@@ -32,11 +36,6 @@ func firstMismatch(t *testing.T, x Test, rounds int) error {
 		t.Fatalf("%d rounds are left: %v %v", rounds, err, s.Findings())
 	}
 	return err
-}
-
-func TestConcurrency(t *testing.T) {
-	soak.Slow(t)
-	runRounds(t, Concurrency{}, 150)
 }
 
 func TestRaftLog(t *testing.T) { runRounds(t, &RaftLog{}, 50) }

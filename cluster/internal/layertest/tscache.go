@@ -35,6 +35,7 @@ func checkTimestampCache(b *bench) {
 		*marks = make([]concurrency.ReadMark, len(x.keys))
 	}
 	x.cache = concurrency.NewTimestampCache(x.limits, hlc.Timestamp{})
+	noteInput(b.env, x.limits)
 	b.log("a timestamp cache with %+v", x.limits)
 	b.run([]action{{12, x.add}, {3, x.mark}, {1, x.raiseLowWater}, {1, x.transfer}, {1, x.splitAndMerge}}, x.check)
 }

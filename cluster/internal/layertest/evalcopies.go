@@ -1,0 +1,127 @@
+package layertest
+
+import (
+	"slices"
+
+	"simulacrum/db/concurrency"
+	"simulacrum/db/hlc"
+	"simulacrum/db/keys"
+	"simulacrum/db/kv"
+)
+
+// eventKind is a kind of event after which the earlier requests of a transaction are out of date.
+type eventKind string
+
+const (
+	retryEvent   eventKind = "retry"
+	stagingEvent eventKind = "staged commit"
+	commitEvent  eventKind = "commit"
+	abortEvent   eventKind = "abort"
+	leaseEvent   eventKind = "lease change"
+)
+
+type txnEvent struct {
+	kind eventKind
+	txn  kv.TxnID
+}
+
+// sendAgain replays any earlier batch, mostly a recent one.
+func (r *evalHistory) sendAgain() {
+	if len(r.sent) > 0 {
+		maxAge := min(len(r.sent), oneOf(&r.machine, "age", 1, 2, 4, 8, 16, len(r.sent)))
+		r.send(r.sent[len(r.sent)-1-r.draw(maxAge, "batch")], false)
+	}
+}
+
+// sendLateCopies replays an earlier batch of the transaction after some of the latest events.
+// Histories are short, so sendAgain alone would seldom combine each request with each event.
+func (r *evalHistory) sendLateCopies() {
+	events := r.events
+	r.events = nil
+	for _, event := range events {
+		if r.err != nil || r.chance(2) {
+			continue
+		}
+		earlier := slices.DeleteFunc(slices.Clone(r.sent), func(ba *kv.BatchRequest) bool { return subjectOf(ba) != event.txn })
+		if len(earlier) == 0 {
+			continue
+		}
+		ba := oneOf(&r.machine, "copy", earlier...)
+		if r.test.onLateCopy != nil {
+			r.test.onLateCopy(event.kind, ba)
+		}
+		r.log("a copy arrives after the %s", event.kind)
+		r.send(ba, false)
+	}
+}
+
+// subjectOf returns the transaction that sends a batch, or that its first request is about. It
+// returns the zero ID if there is none.
+func subjectOf(ba *kv.BatchRequest) kv.TxnID {
+	if ba.Txn != nil {
+		return ba.Txn.ID
+	}
+	switch q := ba.Requests[0].(type) {
+	case *kv.PushTxnRequest:
+		return q.Pushee.ID
+	case *kv.QueryTxnRequest:
+		return q.Txn.ID
+	case *kv.QueryIntentRequest:
+		return q.Txn.ID
+	case *kv.RecoverTxnRequest:
+		return q.Txn.ID
+	case *kv.ResolveIntentRequest:
+		return q.Txn.ID
+	case *kv.ResolveIntentRangeRequest:
+		return q.Txn.ID
+	}
+	return kv.TxnID{}
+}
+
+// noteOutcomes records an event for each of the changed records that is no longer pending.
+func (r *evalHistory) noteOutcomes(records []*kv.Txn) {
+	for _, t := range records {
+		switch t.Status {
+		case kv.Staging:
+			r.events = append(r.events, txnEvent{stagingEvent, t.ID})
+		case kv.Committed:
+			r.events = append(r.events, txnEvent{commitEvent, t.ID})
+		case kv.Aborted:
+			r.events = append(r.events, txnEvent{abortEvent, t.ID})
+		}
+	}
+}
+
+// retry restarts a transaction at its coordinator.
+func (r *evalHistory) retry() {
+	n := r.draw(len(r.txns), "txn")
+	r.restartTxn(n)
+	r.events = append(r.events, txnEvent{retryEvent, r.txns[n].ID})
+}
+
+// changeLease starts a new lease. A transfer keeps the timestamp cache. After an expiry or a power
+// loss, the new leaseholder has only a low-water mark above all that the old one knew.
+func (r *evalHistory) changeLease(start hlc.Timestamp) {
+	rep := &r.replica
+	rep.lease.Start = start
+	r.events = append(r.events, txnEvent{leaseEvent, r.sighting().ID})
+	if len(r.sent) == 0 || r.chance(2) {
+		return
+	}
+	lowWater := concurrency.ReadMark{TS: start.Forward(rep.Max(r.span).TS)}
+	for _, m := range rep.markers {
+		lowWater.TS = lowWater.TS.Forward(m.minCommit).Forward(m.tombstone.TS)
+	}
+	r.log("the timestamp cache restarts at %v", lowWater.TS)
+	rep.lease.Start = lowWater.TS
+	rep.reads, rep.memoryLock = nil, ""
+	for _, name := range r.keys {
+		rep.reads = append(rep.reads, keyRead{keys.Key(name), lowWater})
+	}
+	for i := range rep.markers {
+		rep.markers[i].minCommit = lowWater.TS
+		rep.markers[i].tombstone = lowWater
+	}
+	rep.forgetful = r.chance(2)
+	r.tick() // or new transactions would seldom begin above the mark
+}
