@@ -35,6 +35,9 @@ type Writer struct {
 	// intent that was pushed stays where it is, so that this may be above Txn.WriteTS,
 	// which the transaction must then be told.
 	Written hlc.Timestamp
+	// OnePhaseTxn, without Txn, is the transaction whose versions are committed as they are written.
+	// That releases no lock, so a write fails with a *LockConflictError at any lock of that transaction.
+	OnePhaseTxn kv.TxnID
 
 	buf *[]byte // see scratch; a pointer keeps Writer comparable
 }
@@ -197,8 +200,8 @@ func DecodeInt(b []byte) (int64, error) {
 	return int64(binary.BigEndian.Uint64(b)), nil
 }
 
-// apply does one write, of which f is the change. reads says that the change, or the
-// answer, depends on the prior value, which is returned.
+// apply writes the value that f computes from the prior one, and returns the prior one. reads is
+// true if the new value or the response depends on it.
 func (w *Writer) apply(k keys.Key, ts hlc.Timestamp, reads bool, f change) (prior Value, err error) {
 	if ts.IsEmpty() {
 		panic("mvcc: a write without a timestamp")
@@ -220,6 +223,9 @@ func (w *Writer) apply(k keys.Key, ts hlc.Timestamp, reads bool, f change) (prio
 	if err != nil {
 		return Value{}, err
 	}
+	if own := st.rec.keyShareLockOf(k, w.OnePhaseTxn); own != nil { // stronger locks have conflicted above
+		return Value{}, &LockConflictError{own}
+	}
 	v.Timestamp = ts
 	w.write(k, st.last, v)
 	if st.rec != nil {
@@ -227,6 +233,19 @@ func (w *Writer) apply(k keys.Key, ts hlc.Timestamp, reads bool, f change) (prio
 		w.putRecord(EncodeKey(nil, k, hlc.Timestamp{}), &st, st.rec)
 	}
 	return st.last, nil
+}
+
+// keyShareLockOf returns the key share lock that a transaction holds at k, or nil. r may be nil.
+func (r *Record) keyShareLockOf(k keys.Key, id kv.TxnID) []kv.Lock {
+	if r == nil {
+		return nil
+	}
+	for _, h := range r.Locks {
+		if h.Txn.ID == id && h.Strength == kv.LockKeyShare {
+			return []kv.Lock{{Key: k.Clone(), Txn: h.Txn, Strength: h.Strength, Durability: kv.Replicated}}
+		}
+	}
+	return nil
 }
 
 // write adds version v of k, whose newest version so far is prev.

@@ -59,9 +59,10 @@ func TestMVCCDrawsEveryOption(t *testing.T) {
 	r.check(exclusions{
 		"MVCC does not act on them": "RowRef.IfUnchanged LockUpdate.Span Span.Key Span.EndKey TxnMeta.Key TxnMeta.Priority Txn.Name Txn.Status " +
 			"Txn.CommitWait Txn.DeadlockTimeout Txn.InFlight Txn.LockSpans Txn.Observed Txn.ReadTSFixed",
-		"no read asks for it":    "LockIntent",
-		"each writer needs them": "Writer.Batch Writer.Reader",
-		"they are results":       "Writer.Stats Writer.Written",
+		"no read asks for it":                          "LockIntent",
+		"each writer needs them":                       "Writer.Batch Writer.Reader",
+		"the scenario evaluation commits in one phase": "Writer.OnePhaseTxn",
+		"they are results":                             "Writer.Stats Writer.Written",
 	})
 }
 
