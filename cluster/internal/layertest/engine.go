@@ -21,7 +21,10 @@ const (
 // contents has the value of each key by its number, or nil.
 type contents [engineKeys][]byte
 
-func engineKey(n int) []byte { return fmt.Appendf(nil, "k%03d", n) }
+// engineKey returns "k" and n in three digits. It avoids fmt, because each read needs many keys.
+func engineKey(n int) []byte {
+	return []byte{'k', '0' + byte(n/100), '0' + byte(n/10%10), '0' + byte(n%10)}
+}
 
 // Engine tests the storage engine against an array. The zero value is ready to use.
 type Engine struct {
@@ -108,7 +111,7 @@ func (x *Engine) open() {
 	if !x.succeeded(err) {
 		return
 	}
-	got := x.scanAll(x.engine)
+	got := x.scanAll(x.engine, x.current())
 	if !slices.ContainsFunc(x.possible, func(c *contents) bool { return got.difference(c) == "" }) {
 		x.fail("the store has recovered neither its last durable commit nor one of the %d later ones: %s", len(x.possible)-1, got.difference(x.possible[0]))
 	}

@@ -36,7 +36,8 @@ func (c *contents) seek(from, step, lo, hi int) int {
 	return -1
 }
 
-func (x *Engine) scanAll(r storage.Reader) *contents {
+// scanAll returns all that r contains. It shares the values that equal those of likely, to save copies.
+func (x *Engine) scanAll(r storage.Reader, likely *contents) *contents {
 	it, got, previous := r.NewIter(nil, nil), &contents{}, -1
 	defer it.Close()
 	for ok := it.First(); ok; ok = it.Next() {
@@ -45,7 +46,10 @@ func (x *Engine) scanAll(r storage.Reader) *contents {
 			x.fail("a scan returned %q after key %d", it.Key(), previous)
 			break
 		}
-		got[key], previous = append([]byte{}, it.Value()...), key
+		got[key], previous = likely[key], key
+		if got[key] == nil || !bytes.Equal(got[key], it.Value()) {
+			got[key] = append([]byte{}, it.Value()...)
+		}
 	}
 	x.succeeded(it.Err())
 	return got
@@ -92,7 +96,7 @@ func (x *Engine) read() {
 
 // checkReader compares a full scan, some point reads and some moves of an iterator with the model.
 func (x *Engine) checkReader(name string, r storage.Reader, want *contents) {
-	if d := x.scanAll(r).difference(want); d != "" {
+	if d := x.scanAll(r, want).difference(want); d != "" {
 		x.fail("in a scan of %s, %s", name, d)
 	}
 	for range 8 {

@@ -128,7 +128,8 @@ func (r *evalHistory) send(ba *kv.BatchRequest, follower bool) *kv.Txn {
 	if err != nil {
 		result = err.Kind.String()
 	}
-	r.log("%s by %s: %s at %v", describeBatch(in), describeTxn(in.Txn), result, res.Timestamp)
+	request := lazyText(func() string { return describeBatch(in) + " by " + describeTxn(in.Txn) })
+	r.log("%s: %s at %v", request, result, res.Timestamp)
 	if !bytes.Equal(before, ba.Encode(nil)) {
 		r.fail("evaluation has changed the batch, which its sender may use again")
 	}

@@ -21,18 +21,36 @@ const maxLogged = 100
 
 // callLog records recent calls, and the first mismatch.
 type callLog struct {
-	lines []string
+	lines []logLine
 	err   error
 }
 
-func (l *callLog) log(format string, args ...any) {
-	l.lines = append(l.lines[max(0, len(l.lines)+1-maxLogged):], fmt.Sprintf(format, args...))
+// logLine is formatted only after a mismatch, because formatting costs as much as many calls do.
+type logLine struct {
+	format string
+	args   []any
 }
 
+// lazyText is an argument of callLog.log that is computed only if it is printed.
+type lazyText func() string
+
+func (f lazyText) String() string { return f() }
+
+// log records a call. The arguments must not change afterwards.
+func (l *callLog) log(format string, args ...any) {
+	l.lines = append(l.lines[max(0, len(l.lines)+1-maxLogged):], logLine{format, args})
+}
+
+// fail records a mismatch with the recent calls, unless there is an earlier one.
 func (l *callLog) fail(format string, args ...any) {
-	if l.err == nil {
-		l.err = fmt.Errorf("%s\nafter these calls:\n  %s", fmt.Sprintf(format, args...), strings.Join(l.lines, "\n  "))
+	if l.err != nil {
+		return
 	}
+	var calls strings.Builder
+	for _, line := range l.lines {
+		fmt.Fprintf(&calls, "\n  "+line.format, line.args...)
+	}
+	l.err = fmt.Errorf("%s\nafter these calls:%s", fmt.Sprintf(format, args...), &calls)
 }
 
 // succeeded records err as a mismatch, and reports whether it is nil.

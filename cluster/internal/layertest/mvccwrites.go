@@ -340,7 +340,7 @@ func (m *machine) collect() {
 		m.fail("garbage at %v (%v), want %v", garbage, err, ks)
 	}
 	if m.draw(2, "all") == 0 {
-		ks = ks[:0]
+		ks = nil
 		for _, name := range m.model.names() {
 			ks = append(ks, keys.Key(name))
 		}
