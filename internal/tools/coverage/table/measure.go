@@ -86,7 +86,8 @@ func ParseAll(list []byte) (all []string, err error) {
 	return all, nil
 }
 
-// buildOnce builds the command with counters.
+// buildOnce builds the command with counters. It passes no flag, such as -trimpath, that would also
+// change the other packages, so those come from the cache of the user's ordinary builds.
 func (m *meter) buildOnce() error {
 	if m.build != "" {
 		return nil
@@ -102,7 +103,7 @@ func (m *meter) buildOnce() error {
 	if err := os.MkdirAll(m.dir, 0o777); err != nil {
 		return err
 	}
-	err := source.BuildCommand(m.Root, Command, Binary(m.dir), "-buildvcs=false", "-trimpath", "-covermode=count", "-coverpkg="+strings.Join(packages, ","))
+	err := source.BuildCommand(m.Root, Command, Binary(m.dir), "-buildvcs=false", "-covermode=count", "-coverpkg="+strings.Join(packages, ","))
 	if err != nil {
 		return err
 	}

@@ -150,7 +150,8 @@ func (t *tree) isValid(r *Row) bool {
 	return r.File == t.scenarios[r.Scenario]
 }
 
-// Open returns the table of the working tree. It first sweeps the scenarios that have no valid row.
+// Open returns the table of the working tree. It first sweeps the scenarios that have no valid row,
+// after it has logged what that will cost.
 func Open(c Config) (*Table, error) {
 	dir, err := os.MkdirTemp("", "coverage")
 	if err != nil {
@@ -159,6 +160,10 @@ func Open(c Config) (*Table, error) {
 	defer os.RemoveAll(dir)
 	m, err := newMeter(c, dir)
 	if err != nil {
+		return nil, err
+	}
+	m.printEstimate()
+	if err := m.loadLayout(); err != nil {
 		return nil, err
 	}
 	rows := make([]*Row, len(m.Scenarios))
@@ -188,6 +193,9 @@ func Sweep(c Config, seeds Seeds, dir string) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := m.loadLayout(); err != nil {
+		return nil, err
+	}
 	if most := maxRuns / len(m.Scenarios); seeds.Last-seeds.First >= uint64(most) {
 		return nil, fmt.Errorf("%w: a sweep has at most %d runs, so give at most %d seeds", ErrSelection, maxRuns, most)
 	}
@@ -196,7 +204,7 @@ func Sweep(c Config, seeds Seeds, dir string) (*Table, error) {
 	return &Table{rows, m.tree}, err
 }
 
-// newMeter reads the source and its blocks. It builds the command only if they are not cached.
+// newMeter reads the source, and checks the names of the scenarios. It builds nothing.
 func newMeter(c Config, dir string) (*meter, error) {
 	cache, cacheErr := os.UserCacheDir()
 	dir, dirErr := filepath.Abs(dir)
@@ -205,30 +213,37 @@ func newMeter(c Config, dir string) (*meter, error) {
 		return nil, err
 	}
 	m := &meter{Config: c, dir: dir, tree: source, cache: filecache.Dir(filepath.Join(cache, "simulacrum", "coverage"))}
-	key := fmt.Sprintf("layout-%x", source.digest)
-	l, ok := decode[layout](m.cache.Get(key))
-	if !ok {
-		l, err = m.readLayout()
-		if err != nil {
-			return nil, err
-		}
-		m.cache.Put(key, encode(l))
-	}
-	for d, f := range source.functions {
-		f.startup = l.Startup[d]
-		for i, s := range l.Blocks[d] {
-			f.Blocks = append(f.Blocks, &Block{s, f, i})
-		}
-	}
-	if len(c.Scenarios) == 0 {
-		m.Scenarios = l.All
-	}
 	for i, name := range m.Scenarios {
 		if _, ok := source.scenarios[name]; !ok || slices.Contains(m.Scenarios[:i], name) {
 			return nil, fmt.Errorf("%w: scenario %q is unknown or named twice; simulate -list scenarios prints the names", ErrSelection, name)
 		}
 	}
 	return m, nil
+}
+
+func (m *meter) layoutKey() string { return fmt.Sprintf("layout-%x", m.tree.digest) }
+
+// loadLayout sets the blocks of all functions, and the default scenarios. It builds the command only
+// if they are not cached.
+func (m *meter) loadLayout() (err error) {
+	l, ok := decode[layout](m.cache.Get(m.layoutKey()))
+	if !ok {
+		l, err = m.readLayout()
+		if err != nil {
+			return err
+		}
+		m.cache.Put(m.layoutKey(), encode(l))
+	}
+	for d, f := range m.tree.functions {
+		f.startup = l.Startup[d]
+		for i, s := range l.Blocks[d] {
+			f.Blocks = append(f.Blocks, &Block{s, f, i})
+		}
+	}
+	if len(m.Scenarios) == 0 {
+		m.Scenarios = l.All
+	}
+	return nil
 }
 
 // rowsKey includes the version of Go, whose cover tool decides what a block is.
