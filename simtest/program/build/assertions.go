@@ -96,7 +96,8 @@ func mustBeReached(function string) bool {
 	return function == "Reachable" || strings.HasPrefix(function, "Sometimes") || strings.HasPrefix(function, "Always") && function != "AlwaysOrUnreachable"
 }
 
-// assertionCallsIn returns the assertions in the files of one package.
+// assertionCallsIn returns the assertions in the files of one package. An assertion in a helper that
+// receives its message counts once for each call of the helper.
 func assertionCallsIn(files []*goFile) (calls []assertionCall) {
 	positions := token.NewFileSet()
 	var trees []*ast.File
@@ -105,8 +106,9 @@ func assertionCallsIn(files []*goFile) (calls []assertionCall) {
 		trees = append(trees, tree)
 	}
 	// Without the imports there are errors, but the checker still evaluates the package's own constants.
-	info := &types.Info{Types: map[ast.Expr]types.TypeAndValue{}}
+	info := &types.Info{Types: map[ast.Expr]types.TypeAndValue{}, Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{}}
 	_, _ = (&types.Config{Error: func(error) {}}).Check("", positions, trees, info)
+	helpers := indexHelpers(trees, info)
 	for i, tree := range trees {
 		qualifiers := files[i].qualifiers(assertPackage)
 		for n := range ast.Preorder(tree) {
@@ -118,9 +120,11 @@ func assertionCallsIn(files []*goFile) (calls []assertionCall) {
 			if !mustBeReached(function) && !strings.HasSuffix(function, "Unreachable") {
 				continue
 			}
-			at := positions.Position(call.Pos())
-			message, known := constantString(call.Args[len(call.Args)-2], info) // the details come last
-			calls = append(calls, assertionCall{function, fmt.Sprintf("%s:%d", filepath.Base(at.Filename), at.Line), message, !known})
+			for _, e := range helpers.originsOf(call.Args[len(call.Args)-2], maxHelperDepth) { // the details come last
+				at := positions.Position(e.Pos())
+				message, known := constantString(e, info)
+				calls = append(calls, assertionCall{function, fmt.Sprintf("%s:%d", filepath.Base(at.Filename), at.Line), message, !known})
+			}
 		}
 	}
 	return calls

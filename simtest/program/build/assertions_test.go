@@ -57,3 +57,20 @@ func f(shadowed string) {
 		t.Errorf("got %q, want %q", caveats, want)
 	}
 }
+
+func TestMessagesThroughHelpers(t *testing.T) {
+	goals, caveats := classifyAssertions(assertionCallsIn([]*goFile{{name: "a.go", text: []byte(`package p; import "` + assertPackage + `"
+func must(ok bool, m string) { assert.Always(ok, m, nil) }
+func prefixed(m string) { m = "log " + m; assert.Reachable(m, nil) }
+func Exported(m string) { assert.Reachable(m, nil) }
+func f() {
+	check := func(m string) { must(true, m) }
+	check("a"); must(true, "b"); prefixed("c"); Exported("d")
+}`)}}))
+	if want := []Assertion{{"a", true}, {"b", true}, {"d", false}}; !slices.Equal(goals, want) {
+		t.Errorf("got %v, want %v", goals, want)
+	}
+	if want := []string{"a.go:3", "a.go:4"}; !slices.EqualFunc(caveats, want, strings.Contains) {
+		t.Errorf("got %q, want %q", caveats, want)
+	}
+}
