@@ -95,7 +95,9 @@ func (o *Outcome) faultEvidence(f nemesis.Report, live bool) run.Evidence {
 		}
 		return run.NotThisRun(s.What, s.Remedy)
 	case s.Partial:
-		return run.Evidence{Status: run.StatusPartlyMet, Text: s.What, Remedy: s.Remedy}
+		// A partition of idle links has happened, but a large sweep in which no fault had an effect is vacuous.
+		allIdle := !slices.ContainsFunc(o.Faults, func(other nemesis.Report) bool { return other.Count > 0 })
+		return run.Evidence{Status: run.StatusPartlyMet, Text: s.What, Remedy: s.Remedy, Rare: allIdle}
 	default:
 		return run.NotThisRun(s.What, s.Remedy)
 	}

@@ -33,7 +33,7 @@ type ObligationCount struct {
 	Absent       string `json:"absent,omitempty"`
 }
 
-// Add counts the obligations of a run.
+// Add counts the obligations of a run. A rare one counts only if it is met in full.
 func (t *Tally) Add(obligations []Obligation) {
 	for _, ob := range obligations {
 		c := ObligationCount{Title: ob.Title(), Runs: 1, Met: 1, Rare: ob.Rare, Alternatives: ob.Alternatives, Absent: ob.Absent}
@@ -41,6 +41,9 @@ func (t *Tally) Add(obligations []Obligation) {
 		case StatusMet:
 		case StatusPartlyMet:
 			c.Partly, c.Reason = 1, ob.reason()
+			if ob.Rare {
+				c.Met, c.Partly = 0, 0
+			}
 		default:
 			c.Met, c.Reason = 0, ob.reason()
 		}
