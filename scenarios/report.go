@@ -46,7 +46,9 @@ func (r reporter) Summarize(out *runs.Result) {
 		d.System = systemName
 	}
 	out.Sketch = r.raceSketch(out.Verdicts)
-	out.Caveats, out.Goals = r.caveats, append(out.Goals, r.goals...)
+	out.Caveats = append(out.Caveats, r.caveats...)
+	out.Goals = append(out.Goals, r.goals...)
+	out.Doubts = append(out.Doubts, r.races.Doubts()...)
 	out.Warnings = append(out.Warnings, r.caveats...)
 	if r.faultsPrecedeFirstAnswer() {
 		out.Caveats = append(out.Caveats, startupCaveat)

@@ -49,6 +49,8 @@ type Result struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Caveats are the warnings that limit what an ok means. A sweep prints those of all its runs.
 	Caveats []string `json:"caveats,omitempty"`
+	// Doubts are the events that package recheck weighs before it calls a failure gone.
+	Doubts []Doubt `json:"doubts,omitempty"`
 	// Obligations are all that the user wrote for the run, each with its evidence.
 	Obligations []Obligation `json:"obligations,omitempty"`
 	// Conditions name the scenario's settings that need not change a run, and say why. They are set for

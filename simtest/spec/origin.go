@@ -106,7 +106,10 @@ type Rate struct {
 	EachRun []string `toml:"each-run" json:"each_run"`
 	// SomeRun names more of what all failures had in common. Some run must still reach each.
 	SomeRun []string `toml:"some-run" json:"some_run"`
-	// Waived are entries of both lists that the user has declared to be effects of the bug.
+	// Doubts counts the runs that had each run.Doubt, by its name.
+	Doubts map[string]int `toml:"doubts,omitempty" json:"doubts,omitempty"`
+	// Waived are entries of both lists that the user has declared to be effects of the bug, and doubts
+	// that the user has declared to be harmless.
 	Waived []string `toml:"waived" json:"waived,omitempty"`
 }
 
