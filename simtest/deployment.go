@@ -221,6 +221,8 @@ func (d *deployment) Drive(to sim.Time) { d.run.Step(to) }
 type concludingMonitor interface {
 	// Conclude records the evidence of obligations, and returns what was excused or left undecided.
 	Conclude(*harness.Outcome) (caveats []string)
+	// Doubts returns run.Result.Doubts. It is called after Conclude.
+	Doubts() []run.Doubt
 }
 
 // Judge implements harness.Deployment.
@@ -316,6 +318,9 @@ func (d *deployment) Summarize(out *run.Result) {
 	out.NoCoverage = true // a runner that also has the database lists its rules in the catalog
 	out.Warnings = slices.Concat(out.Warnings, d.warnings, d.caveats)
 	out.Caveats = slices.Concat(out.Caveats, d.warnings, d.caveats)
+	if m, ok := d.monitor.(concludingMonitor); ok {
+		out.Doubts = append(out.Doubts, m.Doubts()...)
+	}
 	if d.monitor != nil {
 		out.Goals, out.Coverage = d.monitor.Goals(), d.coverage()
 	}

@@ -9,13 +9,19 @@ import (
 type content struct {
 	data []byte
 	fill func(p []byte) // if not nil, the file is endless
+
+	executable bool
 }
 
+// status returns the status of the file under a name.
 func (c *content) status(name string) status {
 	if path.Dir(name) == "/dev" {
 		return specialStatus(name, typeCharacter, 0o666)
 	}
 	s := specialStatus(name, typeRegular, 0o644)
+	if c.executable {
+		s.Perm = 0o755
+	}
 	s.size = int64(len(c.data))
 	return s
 }
@@ -46,6 +52,9 @@ func (g *guest) builtInFile(name string) *content {
 		return &content{data: []byte("root:x:0:0:root:/root:/bin/false\nguest:x:1:1:guest:/:/bin/false\n")}
 	case "/etc/group":
 		return &content{data: []byte("root:x:0:\nguest:x:1:\n")}
+	}
+	if g.isExecutable(name) {
+		return &content{executable: true}
 	}
 	if standardStream(name) >= 0 || g.cfg.Taps[name] != nil && path.Dir(name) == "/dev" {
 		return &content{}

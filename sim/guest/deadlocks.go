@@ -24,7 +24,7 @@ type lockState struct {
 	reading   [maxReadLocks]uint64
 	holder    uint64 // the goroutine that holds the awaited lock exclusively, or 0
 	readersOf uint64 // the RWMutex whose readers it waits for, or 0
-	old       bool   // the wait has lasted for lockPatience seconds
+	seconds   uint64 // ticks of a timer of one second during the wait, up to lockPatience
 }
 
 // lockState reads the simLockState at an address, of a goroutine in the given state.
@@ -32,7 +32,7 @@ func (t lineTable) lockState(at uint64, state string) (s lockState) {
 	for i := range s.reading {
 		s.reading[i] = t.uint32(at + lockReading + 4*uint64(i))
 	}
-	s.old = t.uint32(at+lockSeconds) >= lockPatience
+	s.seconds = t.uint32(at + lockSeconds)
 	switch semaphore := t.uint32(at + lockSemaphore); state {
 	case "sync.Mutex.Lock":
 		s.holder = t.uint32(semaphore - mutexSemaphore)
@@ -50,7 +50,35 @@ type Deadlock []Goroutine
 // FindDeadlock returns a lock cycle among the goroutines, or nil. Go lets any goroutine unlock a
 // mutex, so only those count that are leaked or have waited for ten seconds.
 func FindDeadlock(all []Goroutine) Deadlock {
-	return FindLockCycle(slices.DeleteFunc(slices.Clone(all), func(g Goroutine) bool { return !g.Leaked && !g.locks.old }))
+	return FindLockCycle(slices.DeleteFunc(slices.Clone(all), func(g Goroutine) bool { return !g.Leaked && g.locks.seconds < lockPatience }))
+}
+
+// handoffPatience is for how many seconds a goroutine must wait for its own mutex to be a likely deadlock.
+// Some programs use a mutex as a semaphore. It is below the usual time from SIGTERM to the kill.
+const handoffPatience = 4
+
+// FindLikelyDeadlock is like FindLockCycle, but omits the cycles that correct programs have. Those are
+// brief, include a read lock, or last while a delayed goroutine is about to unlock a mutex for another.
+// For example, etcd begins and ends bbolt's transactions in different goroutines.
+func FindLikelyDeadlock(all []Goroutine) Deadlock {
+	if slices.ContainsFunc(all, Goroutine.isDelayed) {
+		return nil
+	}
+	return FindLockCycle(slices.DeleteFunc(slices.Clone(all), func(g Goroutine) bool {
+		isBrief := g.locks.seconds == 0 || g.locks.holder == g.ID && g.locks.seconds < handoffPatience
+		return isBrief || g.locks.readersOf != 0
+	}))
+}
+
+// isDelayed reports whether a goroutine waits only for the scheduler, a fault or the disk.
+func (g Goroutine) isDelayed() bool {
+	switch g.State {
+	case "running", "runnable", "paused by the scheduler", "held by a fault":
+		return true
+	case "IO wait":
+		return !slices.ContainsFunc(g.Frames, func(frame string) bool { return strings.HasPrefix(frame, "net.") })
+	}
+	return false
 }
 
 // FindLockCycle is like FindDeadlock, but also returns a cycle that is too recent to be a deadlock.
@@ -107,13 +135,9 @@ func (d Deadlock) Stacks() string {
 	return b.String()
 }
 
-// withoutHandoffs removes the goroutines that wait for their own mutex, if a sleeping goroutine may
-// still unlock it for them.
+// withoutHandoffs removes the goroutines that wait for their own mutex, unless they are leaked. Another
+// goroutine or a timer may still unlock it for them.
 func withoutHandoffs(all []Goroutine) []Goroutine {
-	sleeps := func(g Goroutine) bool { return g.State == "sleep" && !strings.HasPrefix(g.Creator, "os/signal.") }
-	if !slices.ContainsFunc(all, sleeps) {
-		return all
-	}
 	return slices.DeleteFunc(all, func(g Goroutine) bool { return g.locks.holder == g.ID && !g.Leaked })
 }
 

@@ -74,6 +74,7 @@ func (g *guest) failed(err error) errno {
 		return eBADF
 	}
 	g.diskFailed = true
+	g.diskFailedAt = g.env.Mono()
 	if errors.Is(err, syscall.ENOSPC) {
 		return eNOSPC
 	}

@@ -24,6 +24,10 @@ const (
 	LimitKernelFile
 	// LimitLinuxCode is the code that a Substitute replaces. Config.Limit never receives it.
 	LimitLinuxCode
+	// LimitHostFile is a file that SourceHost.Has and the copy of Sources lacks.
+	LimitHostFile
+	// LimitHostDetail is the content or the time of a file that differs on the host.
+	LimitHostDetail
 )
 
 // Limit is a request that failed only because the program runs in the simulator.
@@ -45,6 +49,10 @@ func (l Limit) String() string {
 		what = "more than a guest's 4 GiB of address space"
 	case LimitLinuxCode:
 		return "code that only Linux runs: " + l.Detail
+	case LimitHostFile:
+		what = "a file outside its module"
+	case LimitHostDetail:
+		return l.Detail
 	case LimitKernelFile:
 		what = "a file of the Linux kernel"
 	}

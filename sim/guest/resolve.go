@@ -72,7 +72,7 @@ func (n entry) checkExists() errno {
 	return 0
 }
 
-// resolve looks up a name relative to the descriptor of a directory.
+// resolve looks up a name relative to the descriptor of a directory, and reports the limits that it meets.
 func (g *guest) resolve(dir uint64, text []byte, mode lookupMode) (entry, errno) {
 	f, name := g.file(dir), g.cfg.Sources.untrim(string(text))
 	switch {
@@ -83,7 +83,7 @@ func (g *guest) resolve(dir uint64, text []byte, mode lookupMode) (entry, errno)
 	case len(name) > maxPathLength:
 		return entry{}, eNAMETOOLONG
 	case path.IsAbs(name):
-		return g.walk("/", name, mode)
+		return g.walkAndCompare("/", name, mode)
 	case f == nil:
 		return entry{}, eBADF
 	case f.kind != directory:
@@ -91,7 +91,7 @@ func (g *guest) resolve(dir uint64, text []byte, mode lookupMode) (entry, errno)
 	case f.removed:
 		return entry{}, eNOENT
 	}
-	return g.walk(f.path, name, mode)
+	return g.walkAndCompare(f.path, name, mode)
 }
 
 // walk resolves rest one component at a time, starting in a resolved directory.

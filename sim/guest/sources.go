@@ -22,6 +22,47 @@ type Sources struct {
 	// Module is the path of the Go module in FS, or "". Programs are built with -trimpath, so it
 	// begins the file names that runtime.Caller returns. Such names resolve to the copy.
 	Module string
+	// KeepTimes copies the modification times of files too. Those differ between checkouts, so such
+	// a run cannot be repeated elsewhere.
+	KeepTimes bool
+	// Host, if not nil, is consulted where the copy differs from the host. The program then also finds
+	// its own executable, as an empty file.
+	Host SourceHost
+}
+
+// SourceHost relates the files of a program to those of the host. Its answers never change a run.
+type SourceHost interface {
+	// Has reports whether the program would find a missing file on the host. The name is absolute,
+	// and may contain "..".
+	Has(name string) bool
+	// FileCopied is called when the program first uses a regular file of Sources.
+	FileCopied()
+}
+
+// host returns s.Host. s may be nil.
+func (s *Sources) host() SourceHost {
+	if s == nil {
+		return nil
+	}
+	return s.Host
+}
+
+// isExecutable reports whether a name is that of the program's own file: see Sources.Host.
+func (g *guest) isExecutable(name string) bool {
+	return g.cfg.Sources.host() != nil && len(g.cfg.Args) > 0 && name == "/"+g.cfg.Args[0]
+}
+
+// walkAndCompare is like walk, and reports a limit if the result would differ on the host.
+func (g *guest) walkAndCompare(dir, name string, mode lookupMode) (entry, errno) {
+	n, e := g.walk(dir, name, mode)
+	switch host := g.cfg.Sources.host(); {
+	case host == nil:
+	case n.builtIn && g.isExecutable(n.path):
+		g.reportLimit(LimitHostDetail, "the test binary, which is an empty file in the simulator")
+	case !n.exists() && host.Has(strings.TrimSuffix(dir, "/")+"/"+strings.TrimPrefix(name, "/")):
+		g.reportLimit(LimitHostFile, name[:min(len(name), maxLimitDetail)])
+	}
+	return n, e
 }
 
 // maxSourceSize limits one file of Sources.
@@ -68,7 +109,11 @@ func (g *guest) copySource(n entry) errno {
 	return e
 }
 
+// copySourceFile fills a placeholder, and keeps its modification time.
 func (g *guest) copySourceFile(source string, to entry) error {
+	if host := g.cfg.Sources.host(); host != nil {
+		host.FileCopied()
+	}
 	data, err := fs.ReadFile(g.cfg.Sources.FS, source)
 	if err != nil {
 		return err
@@ -96,9 +141,10 @@ func (g *guest) copySourceDir(source, dir string) errno {
 // sourceEntry is a file, directory or symbolic link of Sources.
 type sourceEntry struct {
 	disk.Attributes
-	path  string
-	size  int64
-	isDir bool
+	path     string
+	size     int64
+	isDir    bool
+	modified int64 // of a regular file on the host
 }
 
 // listSources returns the entries of a directory. It keeps symbolic links that stay inside the tree,
@@ -115,6 +161,7 @@ func listSources(host fs.FS, dir string) (entries []sourceEntry, err error) {
 			e.isDir = true
 		case err == nil && info.Mode().IsRegular():
 			e.size = info.Size()
+			e.modified = info.ModTime().UnixNano()
 			e.Perm = 0o644 // whatever the host's umask, and also in the read-only module cache
 			if info.Mode()&permExecute != 0 {
 				e.Perm = 0o755
@@ -127,7 +174,7 @@ func listSources(host fs.FS, dir string) (entries []sourceEntry, err error) {
 	return entries, err
 }
 
-// addPlaceholder creates an entry without its content, which copySource adds.
+// addPlaceholder creates an entry with its size and time. copySource adds the content.
 func (g *guest) addPlaceholder(source sourceEntry, name string) errno {
 	var err error
 	if source.isDir {
@@ -139,6 +186,9 @@ func (g *guest) addPlaceholder(source sourceEntry, name string) errno {
 		return g.failed(err)
 	}
 	g.touch(name)
+	if g.cfg.Sources.KeepTimes && !source.isDir {
+		g.setModTime(name, source.modified)
+	}
 	s, e := g.lstat(name)
 	if s.exists() {
 		g.kernel.uncopied[s.id] = source.path

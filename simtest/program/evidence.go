@@ -21,6 +21,30 @@ func (c *caveats) add(text string) {
 	}
 }
 
+// The checks that doubts refer to.
+const (
+	panicsCheck     = "panics"
+	goroutinesCheck = "goroutines"
+	// exitCheck is the check by which simulate test stores a test binary that failed outside of its tests.
+	exitCheck = "exit"
+)
+
+// addDoubt records a doubt, unless the run has one with that name.
+func (m *monitor) addDoubt(d run.Doubt) {
+	if !slices.ContainsFunc(m.doubts, func(other run.Doubt) bool { return other.Name == d.Name }) {
+		m.doubts = append(m.doubts, d)
+	}
+}
+
+// warn records a doubt, and its text as a caveat.
+func (m *monitor) warn(d run.Doubt) {
+	m.addDoubt(d)
+	m.caveats.add(d.Text)
+}
+
+// Doubts returns the doubts of the run. Package simtest calls it after Conclude.
+func (m *monitor) Doubts() []run.Doubt { return m.doubts }
+
 // programEvidence is what the processes of one program have done in a run.
 type programEvidence struct {
 	spec     *Program
@@ -58,15 +82,16 @@ func (p *programEvidence) ofStart() run.Evidence {
 	return run.Met("the program listened")
 }
 
-// ofUpgrades returns the evidence that the last version has run. Its absence does not make a run
-// vacuous, since a plan or a shrunk scenario may leave upgrades out on purpose.
-func (p *programEvidence) ofUpgrades() run.Evidence {
+// ofUpgrades returns the evidence that the last version has run, which some run of a sweep must have.
+// If the seeds draw faults, a small sweep can lack an upgrade by chance.
+func (p *programEvidence) ofUpgrades(drawsFaults bool) run.Evidence {
 	last := len(p.spec.Upgrades)
 	if p.upgrades == last {
 		return run.Met("a node ran the last version")
 	}
-	return run.Evidence{Status: run.StatusPartlyMet, Text: fmt.Sprintf("no node ran version %d", last+1),
-		Remedy: "add an upgrade to the plan, or run more seeds with the family process"}
+	e := run.NotThisRun(fmt.Sprintf("no node ran version %d", last+1), "add an upgrade to the plan, or run more seeds with the family process")
+	e.Rare = drawsFaults
+	return e
 }
 
 // Conclude judges the processes that still run, records the evidence of the programs, and returns the
@@ -83,8 +108,13 @@ func (m *monitor) Conclude(o *harness.Outcome) []string {
 			o.Record(spec.Obligation{Kind: "start", Name: title}, p.ofStart())
 		}
 		if len(p.spec.Upgrades) > 0 {
-			o.Record(spec.Obligation{Kind: "upgrades", Name: title}, p.ofUpgrades())
+			o.Record(spec.Obligation{Kind: "upgrades", Name: title}, p.ofUpgrades(len(o.Scenario.Faults.Families) > 0))
 		}
+	}
+	if m.unexplainedPanic != "" {
+		o.Record(spec.Obligation{Kind: "check", Name: panicsCheck}, run.Evidence{Status: run.StatusUnknown,
+			Text:   "an earlier disk error may or may not have caused this " + m.unexplainedPanic,
+			Remedy: "if it did, log that error, or set allow-panic"})
 	}
 	return slices.Concat(m.caveats, m.assertions.caveats)
 }

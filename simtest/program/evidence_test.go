@@ -2,6 +2,7 @@ package program
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,6 +15,7 @@ import (
 func TestExcusesAndGaps(t *testing.T) {
 	soak.Slow(t)
 	const pause, crash = "at T+1s pause n1 for 10ms", "at T+3s crash n1 for 100ms"
+	const full = "at T+1.5s disk-full n1 for 1s"
 	clientless := func(p Program, plan ...string) *File {
 		f := failingFile(p, plan...)
 		f.Client = Requests{}
@@ -41,23 +43,26 @@ func TestExcusesAndGaps(t *testing.T) {
 		name string
 		file *File
 		exit int
-		text string // of a warning or a verdict
+		text string // of a warning, a doubt or a verdict
 	}{
 		{"EOF without a connection", clientless(eof, pause), run.ExitSafety, "unexpected EOF"},
 		{"EOF with a connection", failingFile(tool("fail", "-writes=hang", "-fatal=EOF"), pause), run.ExitLiveness, "excused as a network error"},
-		{"panic after a disk error", clientless(tool("defect", "late-panic"), "at T+1.5s disk-full n1 for 1s"), run.ExitOK, "earlier disk error: panic: unrelated"},
+		{"panic after a disk error", clientless(tool("defect", "late-panic"), full), run.ExitUnknown, "caused this panic: unrelated"},
+		{"panic after a logged disk error", clientless(tool("defect", "logged-panic"), full), run.ExitOK, "earlier disk error: panic: closed"},
+		{"runtime error after a disk error", clientless(tool("defect", "late-index"), full), run.ExitSafety, "index out of range"},
 		{"first panic allowed", twoPanics("first"), run.ExitSafety, "panic: second"},
 		{"second panic allowed", twoPanics("second"), run.ExitSafety, "panic: first"},
 		{"both panics allowed", twoPanics("first|second"), run.ExitOK, ""},
 		{"lock cycle at a crash", clientless(tool("defect", "deadlock"), crash), run.ExitOK, "possible deadlock"},
 		{"lock cycle at the end", clientless(tool("defect", "deadlock")), run.ExitOK, "possible deadlock"},
+		{"cycle of two at the end", clientless(tool("defect", "cycle")), run.ExitUnknown, "likely deadlock"},
 		{"leak at a crash", clientless(tool("defect", "leak"), crash), run.ExitSafety, "20 goroutines"},
 		{"leak at the end", clientless(tool("defect", "leak")), run.ExitSafety, "20 goroutines"},
-		{"early exit", clientless(tool("defect", "exit")), run.ExitOK, "a server exited by itself"},
-		{"slow shutdown", clientless(slow, "at T+1s stop n1 for 1s"), run.ExitOK, "after SIGTERM"},
+		{"early exit", clientless(tool("defect", "exit")), run.ExitOK, "early exit a server exited by itself"},
+		{"slow shutdown", clientless(slow, "at T+1s stop n1 for 1s"), run.ExitOK, "unfinished shutdown"},
 		{"never ready", clientless(hangs), run.ExitOK, "not tested: start"},
 		{"listens", clientless(tool("fail")), run.ExitOK, "carried out 1 of"},
-		{"no upgrade", clientless(upgrades), run.ExitOK, "no node ran version 2"},
+		{"no upgrade", clientless(upgrades), run.ExitOK, "not tested: upgrades"},
 		{"upgrade", clientless(upgrades, "at T+1s upgrade n1 for 100ms"), run.ExitOK, "carried out 3 of"},
 		{"early hints", failingFile(hints), run.ExitOK, ""},
 		{"no-effect for a class", forgetful("^4"), run.ExitSafety, ""},
@@ -70,7 +75,7 @@ func TestExcusesAndGaps(t *testing.T) {
 				t.Fatal(err)
 			}
 			r := runUnreported(t, s, run.Request{Seed: 1})
-			if text := fmt.Sprint(r.Warnings, r.Verdicts, r.Internal); r.Exit != c.exit || !strings.Contains(text, c.text) {
+			if text := fmt.Sprint(r.Warnings, r.Doubts, r.Verdicts, r.Internal); r.Exit != c.exit || !strings.Contains(text, c.text) {
 				t.Errorf("exit code %d, want %d and %q in: %s", r.Exit, c.exit, c.text, text)
 			}
 		})
@@ -86,5 +91,17 @@ func TestNoteOnSkippedSubtests(t *testing.T) {
 	}
 	if notes := c.run.TestNotes; len(notes) != 1 || !strings.HasPrefix(notes[0].Text, "TestA passed") {
 		t.Errorf("got %v, want a note on TestA", notes)
+	}
+}
+
+func TestIdlePartitionMakesSweepVacuous(t *testing.T) {
+	soak.Slow(t)
+	r := once(t, machines(t, 2, Faults{Families: []string{}, Plan: []string{"at T+1s partition halves n1|n2 for 1s"}}, "defect", "none"), 1)
+	var tally run.Tally
+	for runs := 1; runs <= run.EnoughRuns; runs++ {
+		tally.Add(r.Obligations)
+		if slices.ContainsFunc(tally, run.ObligationCount.Vacuous) != (runs == run.EnoughRuns) {
+			t.Fatalf("after %d runs: %v", runs, tally)
+		}
 	}
 }

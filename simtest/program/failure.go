@@ -7,9 +7,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"simulacrum/sim/env"
 	"simulacrum/sim/guest"
+	"simulacrum/simtest/run"
 	"simulacrum/simtest/world"
 )
 
@@ -58,6 +60,8 @@ var (
 	endOfFile = regexp.MustCompile(`(?i)\bEOF\b`)
 	// diskError matches the texts of the errors that a disk fault causes.
 	diskError = regexp.MustCompile(`(?i)no space left on device|input/output error|i/o error`)
+	// runtimeDefect matches the failures that Go's runtime raises. No program stops that way on purpose.
+	runtimeDefect = regexp.MustCompile(`^(fatal error: |panic: (runtime error: |interface conversion: |assignment to entry in nil map|.* (closed|nil) channel))`)
 	// numeral matches the times, addresses and IDs by which the same message differs between runs.
 	numeral = regexp.MustCompile(`\b[a-f]*\d[\da-fxTZ]*([.:/-]\d[\dTZ]*)*`)
 )
@@ -105,7 +109,11 @@ const (
 	byNetworkError = "as a network error"
 )
 
-// exited reports an exit that the scenario does not allow. If a fault may explain it, it only warns.
+// diskReactionTime is how long after a disk error any panic counts as the program's reaction. It is
+// well above the longest pause of a goroutine.
+const diskReactionTime = time.Second
+
+// exited reports an exit that the scenario does not allow. If a fault explains it, it only warns.
 func (d *failureDetector) exited(exit *guest.Exit) {
 	reason, stack := runtimeFailure(string(d.tail))
 	panicked, allowed := reason != "", d.panicAllowed(reason)
@@ -117,10 +125,12 @@ func (d *failureDetector) exited(exit *guest.Exit) {
 	blamesNetwork := networkError.MatchString(reason) || exit.Connected && endOfFile.MatchString(reason)
 	switch {
 	case allowed, exit.DiskFailed && diskError.MatchString(reason):
-	case exit.DiskFailed:
-		d.excuse(byDiskError, reason)
 	case d.diskRotted():
 		d.excuse(byBitRot, reason)
+	case exit.DiskFailed && panicked && d.env.Mono()-exit.DiskFailedAt > diskReactionTime:
+		d.judgeLatePanic(reason, stack)
+	case exit.DiskFailed:
+		d.excuse(byDiskError, reason)
 	case panicked:
 		d.report(reason, stack)
 	case blamesNetwork && world.FaultInjected(d.env):
@@ -134,11 +144,25 @@ func (d *failureDetector) exited(exit *guest.Exit) {
 	}
 }
 
-// excuse warns of a failure that a fault may have caused. It omits numbers, so that a sweep lists
-// each message once.
+// judgeLatePanic judges a panic that came well after the last disk error, and does not quote it.
+func (d *failureDetector) judgeLatePanic(reason, stack string) {
+	switch {
+	case runtimeDefect.MatchString(reason):
+		d.report(reason, stack)
+	case diskError.Match(d.tail): // the program has logged the error, and may have been shutting down since
+		d.excuse(byDiskError, reason)
+	default:
+		m := monitorOf(d.env)
+		m.unexplainedPanic = cmp.Or(m.unexplainedPanic, firstLine(reason))
+	}
+}
+
+// excuse warns of a failure that a fault may have caused, and records it as a doubt. It omits numbers,
+// so that a sweep lists each message once.
 func (d *failureDetector) excuse(why, message string) {
 	message = cmp.Or(firstLine(numeral.ReplaceAllString(message, "#")), "an exit without output")
-	monitorOf(d.env).caveats.add(fmt.Sprintf("the failure of a program was excused %s: %s", why, message))
+	monitorOf(d.env).warn(run.Doubt{Name: "failure excused " + why, Check: panicsCheck,
+		Text: fmt.Sprintf("the failure of a program was excused %s: %s", why, message)})
 }
 
 // panicAllowed reports whether allow-panic matches each panic in a message that was not recovered.

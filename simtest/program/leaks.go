@@ -10,6 +10,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/sim/env"
 	"simulacrum/sim/guest"
+	"simulacrum/simtest/run"
 	"simulacrum/simtest/world"
 )
 
@@ -25,8 +26,8 @@ const (
 )
 
 // goroutineReport collects what the leak detectors of a run find: for each go statement, the first
-// leak and the first growth.
-type goroutineReport struct{ leaks, growths []goroutineFinding }
+// leak and the first growth. cycles has the first deadlock that is likely but not confirmed.
+type goroutineReport struct{ leaks, cycles, growths []goroutineFinding }
 
 type goroutineFinding struct {
 	key, summary, stack string
@@ -34,15 +35,17 @@ type goroutineFinding struct {
 }
 
 // verdict returns the result of the check "goroutines". Growth alone is no violation: a run is too
-// short to distinguish it from goroutines that end after a long time-out.
+// short to distinguish it from goroutines that end after a long time-out. An unconfirmed deadlock is unknown.
 func (r *goroutineReport) verdict() checker.Verdict {
-	v := checker.Verdict{Check: "goroutines", Valid: checker.OK, Summary: "no leak of goroutines was found"}
+	v := checker.Verdict{Check: goroutinesCheck, Valid: checker.OK, Summary: "no leak of goroutines was found"}
 	if len(r.leaks) > 0 {
 		v.Valid, v.Summary, v.Event = checker.Violation, r.leaks[0].summary, r.leaks[0].event
+	} else if len(r.cycles) > 0 {
+		v.Valid, v.Summary = checker.Unknown, r.cycles[0].summary
 	} else if len(r.growths) > 0 {
 		v.Summary = r.growths[0].summary
 	}
-	for _, f := range slices.Concat(r.leaks, r.growths) {
+	for _, f := range slices.Concat(r.leaks, r.cycles, r.growths) {
 		v.Details = append(v.Details, f.summary+"\n"+f.stack)
 	}
 	return v
@@ -93,13 +96,41 @@ func (d *leakDetector) finalCensus(all []guest.Goroutine) {
 		all[i].Leaked = g.Leaked || g.State == "select (no cases)" || strings.HasSuffix(g.State, "(nil chan)")
 	}
 	for _, group := range groupBy(all, func(g guest.Goroutine) string { return g.Creator }) {
-		d.checkLeaked(group)
+		if leaked := leakedOf(group); !d.checkLeaked(group) && len(leaked) > 0 {
+			d.doubtLeak(leaked)
+		}
 	}
-	// A recent cycle is no violation. For example, one goroutine may end the bbolt transaction of
-	// another, and so release its locks, and a fault may have delayed that goroutine.
-	if cycle := guest.FindLockCycle(all); cycle != nil && guest.FindDeadlock(all) == nil {
-		monitorOf(d.env).caveats.add("possible " + cycle.Summary() + "; the process or the run ended too soon to confirm it")
+	if guest.FindDeadlock(all) == nil { // the runtime has reported any other
+		d.checkRecentCycle(slices.DeleteFunc(all, d.allows))
 	}
+}
+
+// checkRecentCycle reports a lock cycle that has not lasted long enough to be a violation.
+func (d *leakDetector) checkRecentCycle(all []guest.Goroutine) {
+	const tooSoon = "; the process or the run ended too soon to confirm it"
+	if cycle := guest.FindLikelyDeadlock(all); cycle != nil {
+		const remedy = " (let it run ten seconds longer; if another goroutine unlocks the mutex, set allow-leak)"
+		d.record(&d.report.cycles, "deadlock", "likely "+cycle.Summary()+tooSoon+remedy, cycle.Stacks())
+	} else if cycle := guest.FindLockCycle(all); cycle != nil {
+		monitorOf(d.env).warn(run.Doubt{Name: "possible deadlock", Text: "possible " + cycle.Summary() + tooSoon, Check: panicsCheck, Symptom: true})
+	}
+}
+
+// doubtLeak records that goroutines of one go statement remain, although they are no violation. A leak
+// that has only become smaller is not fixed.
+func (d *leakDetector) doubtLeak(group []guest.Goroutine) {
+	first := group[0]
+	if first.Creator == "" || d.allows(first) {
+		return
+	}
+	function, _, _ := strings.Cut(first.Creator, " ") // an edit moves the line
+	doubt := run.Doubt{Name: "goroutines of " + function, Check: goroutinesCheck, Reason: "created by " + function + " ", Symptom: true,
+		Text: fmt.Sprintf("%s created by %s did not end", checker.Plural(len(group), "goroutine"), first.Creator)}
+	if first.Leaked && len(group) > 1 { // this is a leak, even if its code has moved to another function
+		doubt.Name = "leak in " + function
+		doubt.Reason = "created by "
+	}
+	monitorOf(d.env).addDoubt(doubt)
 }
 
 const allowLeakHint = " (if that is expected, set allow-leak)"

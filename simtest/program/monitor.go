@@ -21,16 +21,18 @@ const monitorKey = "monitor"
 
 // monitor observes all programs of one run. It implements simtest.Monitor.
 type monitor struct {
-	incarnations map[string]*incarnation // the latest of each machine
-	assertions   assertions
-	goroutines   goroutineReport
-	races        raceReport
-	limits       limitReport
-	caveats      caveats
-	programs     map[string]*programEvidence // by name
-	coverage     guest.Coverage
-	watched      nemesis.Patterns    // those of [require]
-	matches      map[env.Probe]int64 // by watched pattern; looked up only
+	incarnations     map[string]*incarnation // the latest of each machine
+	assertions       assertions
+	goroutines       goroutineReport
+	races            raceReport
+	limits           limitReport
+	caveats          caveats
+	doubts           []run.Doubt
+	unexplainedPanic string                      // the first that a disk error may or may not have caused
+	programs         map[string]*programEvidence // by name
+	coverage         guest.Coverage
+	watched          nemesis.Patterns    // those of [require]
+	matches          map[env.Probe]int64 // by watched pattern; looked up only
 }
 
 // incarnation is one process of a program.

@@ -17,6 +17,7 @@ import (
 	"simulacrum/sim/env"
 	"simulacrum/sim/guest"
 	"simulacrum/simtest"
+	"simulacrum/simtest/run"
 	"simulacrum/simtest/world"
 )
 
@@ -126,7 +127,7 @@ func (p *process) start(t env.Task, e env.Env, output func(fd int, text []byte))
 	}
 	if err == nil {
 		if !p.client && len(p.spec.Ports) > 0 { // only a server is expected to keep running
-			monitorOf(e).caveats.add("a server exited by itself with status 0, so what it would do later was not tested")
+			monitorOf(e).warn(run.Doubt{Name: "early exit", Text: "a server exited by itself with status 0, so what it would do later was not tested"})
 		}
 		err = errors.New("the program exited with status 0")
 	}
@@ -174,7 +175,8 @@ func (p *process) stop(t env.Task, e env.Env) {
 	in.stopping = true
 	if _, err := in.exited.Wait(t, "exit after SIGTERM", p.grace); errors.Is(err, env.ErrTimeout) {
 		e.Log("the program has not exited %v after SIGTERM, and is killed", p.grace)
-		monitorOf(e).caveats.add(fmt.Sprintf("a program was killed %v after SIGTERM, so the rest of its shutdown was not tested; raise grace if it needs longer", p.grace))
+		text := fmt.Sprintf("a program was killed %v after SIGTERM, so the rest of its shutdown was not tested; raise grace if it needs longer", p.grace)
+		monitorOf(e).warn(run.Doubt{Name: "unfinished shutdown", Text: text})
 	}
 }
 

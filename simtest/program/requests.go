@@ -13,6 +13,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/simtest"
+	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 	"simulacrum/simtest/world"
 )
@@ -246,7 +247,8 @@ func (u *user) perform(c *simtest.Client, conns *Conns, node string, do history.
 	op := c.Begin(node, do)
 	result, err := u.ask(conns, node, do, &op.TS)
 	if errors.Is(err, errRejectedNotFound) {
-		monitorOf(c.Env).caveats.add("no-effect made reads with status 404 count as failed, so a lost key may go unnoticed; make it match only other responses")
+		monitorOf(c.Env).warn(run.Doubt{Name: "ignored 404",
+			Text: "no-effect made reads with status 404 count as failed, so a lost key may go unnoticed; make it match only other responses"})
 	}
 	var corrupt *corruptValueError
 	switch {

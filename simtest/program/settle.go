@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"simulacrum/sim/guest"
+	"simulacrum/simtest/run"
 	"simulacrum/simtest/world"
 )
 
@@ -51,6 +52,13 @@ func (o *testObserver) observe(event guest.TestEvent, all []guest.Goroutine) {
 	}
 }
 
+// ending implements guest.Config.Ending. It names a deadlock that may be why the tests gave up waiting.
+func (o *testObserver) ending(all []guest.Goroutine) {
+	if d := guest.FindDeadlock(all); o.last == guest.TestsStarted && len(d) == 1 {
+		o.note("deadlock", "likely "+d.Summary()+"\n"+d.Stacks())
+	}
+}
+
 // exited is called when the binary has ended. If its tests passed, it judges the remaining goroutines.
 func (o *testObserver) exited() {
 	r := o.run
@@ -61,8 +69,12 @@ func (o *testObserver) exited() {
 	// Under go test the process would be gone by now, so a test may leave a watchdog behind.
 	if o.last != guest.TestsSettled && (r.Status == 0 || !o.strict) {
 		reason, _ := runtimeFailure(string(r.Output[min(o.outputEnd, len(r.Output)):]))
-		o.note("exit", "a goroutine ended the process after the tests, so later leaks and deadlocks were not checked: "+
-			cmp.Or(reason, fmt.Sprint("exit status ", r.Status)))
+		text := "a goroutine ended the process after the tests, so later leaks and deadlocks were not checked: " +
+			cmp.Or(reason, fmt.Sprint("exit status ", r.Status))
+		o.note("exit", text)
+		// It may be the former panic, and it hides whatever would have followed.
+		monitorOf(o.env).addDoubt(run.Doubt{Name: "failure after the tests", Text: text, Check: exitCheck, Symptom: true})
+		monitorOf(o.env).addDoubt(run.Doubt{Name: "exit after the tests", Text: text})
 		r.Status = 0
 	}
 	remaining := slices.DeleteFunc(o.remaining, func(g guest.Goroutine) bool {
@@ -77,7 +89,7 @@ func (o *testObserver) exited() {
 	}
 }
 
-// judge reports the remaining goroutines of one go statement.
+// judge reports the remaining goroutines of one go statement, as a violation or as a note and a doubt.
 func (o *testObserver) judge(group []guest.Goroutine) {
 	if o.checkLeaked(group) {
 		return
@@ -89,6 +101,7 @@ func (o *testObserver) judge(group []guest.Goroutine) {
 	if leaked := leakedOf(group); len(leaked) > 0 {
 		group, state = leaked, "blocked for ever"
 	}
+	o.doubtLeak(group)
 	first := group[0]
 	summary := fmt.Sprintf("%d goroutines created by %s are %s", len(group), first.Creator, state)
 	if len(group) == 1 {

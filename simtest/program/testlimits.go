@@ -23,6 +23,9 @@ type testLimits struct {
 
 	passed int
 
+	withheld    []guest.Limit // the first of each test at which go test is known to differ
+	usedSources bool          // the binary has used a file of its module
+
 	substitutes []string // the texts of those that have run
 	// inherited is the text of a substitute that has acted outside of all tests, and may affect each.
 	inherited string
@@ -35,6 +38,13 @@ func (t *testLimits) reached(l guest.Limit) {
 		t.first = append(t.first, l)
 	} else if l.Kind == guest.LimitMemory {
 		t.first[i] = l
+	}
+}
+
+// withhold records that a test did not get something that go test would give it.
+func (t *testLimits) withhold(l guest.Limit) {
+	if !slices.ContainsFunc(t.withheld, func(o guest.Limit) bool { return o.Test == l.Test }) {
+		t.withheld = append(t.withheld, l)
 	}
 }
 
@@ -94,13 +104,18 @@ func (t *testLimits) explainFailures(blocking []guest.Limit) bool {
 //
 // Tests that fail after they have reached a limit of the simulator get the verdict unknown. They may
 // have ended the binary or left goroutines behind, so the result is that of a run without them.
+// A test that passes is unknown too, if it lacked a program or a file that the host has.
 // A run in which no test passed or failed has NoTests set.
 func (ts *Tests) Run(seed uint64) (*TestRun, error) {
 	var blocked []guest.Limit
 	crashes := &crashCalls{}
 	for reruns := 0; ; reruns++ {
 		limits := &testLimits{}
-		r, err := ts.runWithCrashTests(seed, withSkips(ts.process.spec.Args, blocked), limits, crashes)
+		flags := withSkips(ts.process.spec.Args, blocked)
+		r, err := ts.runWithCrashTests(seed, flags, limits, crashes)
+		if err == nil {
+			err = ts.compareFileTimes(seed, flags, limits, crashes)
+		}
 		if err != nil {
 			return r, err
 		}
@@ -116,22 +131,37 @@ func (ts *Tests) Run(seed uint64) (*TestRun, error) {
 		}
 		r.addCompletions(limits, ts.process.spec.Args)
 		r.addLimits(blocked, excused)
+		r.addUndecided(limits)
 		for _, text := range limits.substitutes {
 			r.TestNotes = append(r.TestNotes, TestNote{Key: text, Text: "in the simulator, " + text})
 		}
 		for _, l := range limits.first {
-			if l.Kind == guest.LimitLinuxCode { // it has its note
+			if l.Kind == guest.LimitLinuxCode || slices.Contains(r.Undecided, l.Test) { // it has its note or verdict
 				continue
 			}
 			if limits.states[l.Test] == guest.TestSkipped {
 				r.TestNotes = append(r.TestNotes, TestNote{Key: l.Test, Text: fmt.Sprintf("%s skipped itself: it needs %s", l.Test, l)})
 			} else if limits.states[l.Test] == guest.TestPassed { // perhaps only because it expects an error
 				r.TestNotes = append(r.TestNotes, TestNote{Key: l.Test, Text: fmt.Sprintf("%s passed, although it tried to use %s", l.Test, l)})
-			} else if l.Test == "" && r.Status != 0 { // it may explain the failure, but cannot excuse it
+			} else if l.Test == "" && (r.Status != 0 || l.Kind == guest.LimitHostFile) { // it may explain a failure, but cannot excuse it
 				r.TestNotes = append(r.TestNotes, TestNote{Key: limitsCheck, Text: fmt.Sprintf("TestMain or an initializer needed %s", l)})
 			}
 		}
 		return r, nil
+	}
+}
+
+// addUndecided adds a verdict on each test that passed on another path than under go test. For example,
+// it may expect a command to fail, or loop over fixtures of which it found none.
+func (r *TestRun) addUndecided(limits *testLimits) {
+	for _, l := range limits.withheld {
+		if limits.states[l.Test] != guest.TestPassed {
+			continue
+		}
+		r.Undecided = append(r.Undecided, l.Test)
+		r.Verdicts = append(r.Verdicts, run.Verdict{Check: "test " + l.Test, Verdict: run.WordUnknown,
+			Summary: fmt.Sprintf("it passed without %s, which go test would provide; run it there, and exclude it here with -skip", l)})
+		r.Judge()
 	}
 }
 

@@ -19,6 +19,8 @@ import (
 const (
 	// maxTestOutput limits the output that is kept of one seed. The end is kept.
 	maxTestOutput = 16 << 20
+	// testBinaryName is the name of the test binary, which is in the root directory.
+	testBinaryName = "program.test"
 )
 
 // Tests runs the compiled tests of a Go package on one simulated machine without faults.
@@ -37,6 +39,8 @@ type Tests struct {
 	environ []string
 	limit   time.Duration
 	dir     string // of the package
+
+	keepsTimes bool // see guest.Sources.KeepTimes
 }
 
 // TestRun is the result of one seed.
@@ -58,6 +62,9 @@ type TestRun struct {
 	// Completed names the tests and subtests that passed or failed, and Skipped has the others.
 	Completed []string
 	Skipped   []SkippedTest
+	// Undecided names the tests that passed without a program or a file that go test would give them.
+	// Each has the verdict unknown, from the check "test NAME".
+	Undecided []string
 	// MissingVariables are the environment variables that the program looked for in vain.
 	MissingVariables []string
 	// Machine is what the seed has drawn besides the schedule.
@@ -88,9 +95,6 @@ func LoadTests(spec Program, dir string, limit time.Duration) (*Tests, error) {
 	return &Tests{process: p, sources: sources, root: root, environ: environ, limit: limit, dir: dir}, p.prepare()
 }
 
-// Root returns the host's folder of the tested module.
-func (ts *Tests) Root() string { return ts.root }
-
 // runOnce runs the test binary with one seed and the given flags.
 func (ts *Tests) runOnce(seed uint64, flags []string, limits *testLimits, crashes *crashCalls) (*TestRun, error) {
 	r := &TestRun{}
@@ -116,14 +120,24 @@ func (ts *Tests) runOnce(seed uint64, flags []string, limits *testLimits, crashe
 func (ts *Tests) node(t env.Task, e env.Env, seed uint64, flags []string, r *TestRun, limits *testLimits, crashes *crashCalls) error {
 	*r, *limits = TestRun{}, testLimits{} // the harness executes a run again to explain a violation
 	spec := ts.process.spec
-	args := append([]string{"program.test"}, flags...)
+	args := append([]string{testBinaryName}, flags...)
 	if i := slices.Index(args, "-test.shuffle=on"); i >= 0 { // package testing would use the time, which seeds share
 		args[i] = fmt.Sprint("-test.shuffle=", int64(seed))
 	}
 	observer := &testObserver{leakDetector: ts.process.leakDetector(e), run: r, strict: ts.FailOnLeaks}
 	skips := &skipCollector{root: ts.root, module: ts.sources.Module, run: r, clues: map[string]SkippedTest{}}
+	host := &testHost{root: ts.root, dir: ts.dir, disk: e.FS(), limits: limits}
+	sources := *ts.sources
+	sources.Host = host
+	sources.KeepTimes = ts.keepsTimes
 	_, err := ts.process.execute(t, e, crashes.attach(guest.Config{
-		Args: args, Testing: observer.observe, Limit: limits.reached, TestClue: skips.addClue, Sources: ts.sources,
+		Args: args, Testing: observer.observe, Ending: observer.ending, TestClue: skips.addClue, Sources: &sources,
+		Limit: func(l guest.Limit) {
+			limits.reached(l)
+			if host.wouldProvide(l) {
+				limits.withhold(l)
+			}
+		},
 		TestState: func(test string, state guest.TestState) {
 			limits.setState(test, state)
 			skips.setState(test, state)

@@ -121,15 +121,22 @@ type contrast struct {
 	listed map[string]bool
 	// listedByFailures has those of the failing runs. A run that was cut lacks some.
 	listedByFailures map[string]bool
+	// doubts is spec.Rate.Doubts.
+	doubts map[string]int
 }
 
 func newContrast(failure *spec.Origin) *contrast {
-	return &contrast{failure: failure, inPassing: map[string]int{}, listed: map[string]bool{}, listedByFailures: map[string]bool{}}
+	return &contrast{failure: failure, inPassing: map[string]int{}, listed: map[string]bool{}, listedByFailures: map[string]bool{}, doubts: map[string]int{}}
 }
 
-// add counts a run that has the failure, or that passes. It ignores any other. What a failing run first
-// reached after its violation may be an effect of the bug.
+// add counts a run that has the failure, or that passes. Of any other, it counts only the doubts.
+// What a failing run first reached after its violation may be an effect of the bug.
 func (x *contrast) add(t *Trial, fails bool) {
+	for _, d := range doubtsAbout(x.failure, t.Result) {
+		if !d.Symptom {
+			x.doubts[d.Name]++
+		}
+	}
 	c := circumstancesOf(t)
 	switch {
 	case fails:

@@ -38,6 +38,9 @@
 // precondition. It is waived only if the fix deletes it from the system, or if the user says so.
 // The rate among all runs then replaces the rate among those that reach the circumstances.
 //
+// A passing run can also have an event that the failures lacked, such as a server that exits early. The
+// system reports those as run.Doubt, and doubts.go decides whether they may hide the failure.
+//
 // # Confidence
 //
 // The answer "gone" is wrong in at most 1 % of the rechecks of a bug whose rate has not dropped. Fisher's

@@ -26,9 +26,6 @@ const (
 // racesCheck is the check that finds races from the statements of SQL clients.
 const racesCheck = "races"
 
-// earlyExit starts the caveat of package program for a server that did not keep running.
-const earlyExit = "a server exited by itself"
-
 // evidence counts passing runs against a former failure rate.
 type evidence struct {
 	eachRun, someRun []string
@@ -50,17 +47,13 @@ type evidence struct {
 	// vacuous runs tested too little, and whyVacuous describes one of them.
 	vacuous    int
 	whyVacuous string
-	// warning starts the caveat of a passing run that may have the failure, or is "" if there is none.
-	// warned describes a run with that caveat.
-	warning, warned string
-	// exited describes a run with the caveat earlyExit. A clean exit may be the fix, so such runs count.
-	exited string
+	doubts     doubtTally
 	// gaps are the obligations that no judged run has met in full, as the first one reports them.
 	gaps []run.Obligation
 }
 
 // newEvidence returns the evidence against a rate of the failure o, or nil unless that rate is above
-// zero. isWaived reports whether a circumstance no longer applies.
+// zero. isWaived reports whether a circumstance or a doubt no longer applies.
 func newEvidence(o *spec.Origin, r *spec.Rate, isWaived func(name string) bool) *evidence {
 	if r == nil || r.Failed == 0 {
 		return nil
@@ -71,13 +64,7 @@ func newEvidence(o *spec.Origin, r *spec.Rate, isWaived func(name string) bool) 
 	if len(e.eachRun) < len(r.EachRun) { // runs now count that the former rate has left out
 		e.among = r.Runs
 	}
-	// The same race only warns if it spans transactions, as it does without BEGIN and COMMIT.
-	if kind, _, found := strings.Cut(o.Reason, ":"); found && o.Check == racesCheck {
-		e.warning = "possible " + kind
-	}
-	if o.Check == "panics" { // a program that is stuck never reaches its panic
-		e.warning = "possible deadlock"
-	}
+	e.doubts = doubtTally{failure: o, former: r, isWaived: isWaived}
 	e.bound = lowerBound(e.failed, e.among)
 	e.needed = passesNeeded(e.failed, e.among)
 	e.neededRuns = passesNeeded(e.failed, r.Runs)
@@ -91,17 +78,14 @@ func (e *evidence) aimBelow(former *spec.Rate, factor int) {
 	e.limit = patience * max(minRuns, e.wanted*former.Runs/e.among)
 }
 
-// add counts a run with a fresh seed that does not have the failure, and records its caveats.
+// add counts a run with a fresh seed that does not have the failure, and records its doubts.
 // What a vacuous run reached does not count.
 func (e *evidence) add(t *Trial) {
 	c := circumstancesOf(t)
 	e.runs++
-	for _, caveat := range t.Result.Caveats {
-		if strings.HasPrefix(caveat, earlyExit) {
-			e.exited = fmt.Sprintf("seed %d: %s", t.Result.Seed, caveat)
-		}
-		if e.warning != "" && strings.HasPrefix(caveat, e.warning) {
-			e.warned = fmt.Sprintf("seed %d: %s", t.Result.Seed, caveat)
+	for _, name := range e.doubts.add(t.Result) {
+		if !slices.Contains(e.waived, name) {
+			e.waived = append(e.waived, name)
 		}
 	}
 	if why := e.missingVerdict(t); why != "" {
@@ -166,10 +150,10 @@ func (e *evidence) unreached() []string {
 	return slices.DeleteFunc(slices.Concat(e.eachRun, e.someRun), func(name string) bool { return e.seen[name] > 0 })
 }
 
-// mayHideFailures reports whether runs with a warning, or undecided ones, could be the former failures.
+// mayHideFailures reports whether runs with a doubt, or undecided ones, could be the former failures.
 // A check that searches gives up most often on the histories that violate it, so those runs are no random sample.
 func (e *evidence) mayHideFailures() bool {
-	if e.warned != "" {
+	if e.doubts.objection(e.runs) != nil {
 		return true
 	}
 	return e.undecided > 0 && chanceOfFewer(e.undecided+1, e.counted+e.undecided, e.bound) > risk
@@ -209,22 +193,19 @@ func (e *evidence) refutesRate() bool {
 // isStale reports whether enough runs were made, but some circumstance was in none of them.
 func (e *evidence) isStale() bool { return len(e.unreached()) > 0 && e.judged() >= e.neededRuns }
 
-// describe returns the counts, any early exit, and what keeps them from refuting the former rate.
+// describe returns the counts, and what keeps them from refuting the former rate.
 func (e *evidence) describe() string {
 	text := fmt.Sprintf("%d of %d fresh seeds reached the circumstances of the failure, and none failed. Before, %d of %d such runs failed.",
 		e.counted, e.runs, e.failed, e.among)
-	if e.exited != "" {
-		text += "\nWarning: a process may have ended before it reached the failure. One run is\n  " + e.exited
-	}
 	if e.refutesRate() {
 		return text
 	}
 	if e.vacuous > 0 {
 		text += fmt.Sprintf("\n%d were vacuous, which is no evidence. One is\n  %s", e.vacuous, e.whyVacuous)
 	}
-	switch {
-	case e.warned != "":
-		text += "\nBut runs have a warning that can hide the failure. One is\n  " + e.warned
+	switch doubt := e.doubts.objection(e.runs); {
+	case doubt != nil:
+		text += "\n" + doubt.String()
 	case e.mayHideFailures():
 		text += fmt.Sprintf("\nBut %d had no verdict, and may have the failure. One is\n  %s", e.undecided, e.whyUndecided)
 	case e.isStale():

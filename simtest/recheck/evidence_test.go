@@ -182,18 +182,44 @@ func TestSymptomsAloneGiveNoRate(t *testing.T) {
 	}
 }
 
-func TestRaceThatOnlyWarnsIsNotGone(t *testing.T) {
-	o := keptFailure()
-	o.Check, o.Reason = "races", "lost update: SELECT n FROM t"
-	for caveat, gone := range map[string]bool{"possible lost update: SELECT n FROM t": false, "possible write skew: SELECT": true} {
-		e := newEvidence(o, o.Rate, func(string) bool { return false })
-		trial := trialOf(run.WordOK, run.WordOK)
-		trial.Result.Caveats = []string{caveat}
-		for range minRuns {
-			e.add(trial)
+func TestDoubts(t *testing.T) {
+	const runs = 100
+	exit := run.Doubt{Name: "early exit"}
+	for _, c := range []struct {
+		name        string
+		doubt       run.Doubt
+		before, now int // runs with the doubt
+		gone        bool
+	}{
+		{"new", exit, 0, runs, false},
+		{"in place of the failures", exit, 0, 50, false},
+		{"more frequent", exit, 10, runs, false},
+		{"as frequent as before", exit, 60, 65, true},
+		{"too rare", exit, 0, 2, true},
+		{"waived", run.Doubt{Name: "waived"}, 0, runs, true},
+		{"another check", run.Doubt{Check: "panics"}, 0, runs, true},
+		{"one symptom", run.Doubt{Check: "races", Reason: "lost update", Symptom: true}, 0, 1, false},
+		{"symptom of another failure", run.Doubt{Check: "races", Reason: "write skew", Symptom: true}, 0, runs, true},
+	} {
+		trial := func(doubted bool) *Trial {
+			trial := trialOf(run.WordOK, run.WordOK)
+			if doubted {
+				trial.Result.Doubts = []run.Doubt{c.doubt}
+			}
+			return trial
 		}
-		if e.refutesRate() != gone {
-			t.Errorf("%s: %s", caveat, e.describe())
+		o := &spec.Origin{Check: "races", Reason: "lost update: SELECT n FROM t"}
+		x := newContrast(o)
+		for i := range runs {
+			x.add(trial(i < c.before), false)
+		}
+		rate := &spec.Rate{Runs: runs, Reached: runs, Failed: runs / 2, Doubts: x.doubts}
+		e := newEvidence(o, rate, func(name string) bool { return name == "waived" })
+		for i := range runs {
+			e.add(trial(i < c.now))
+		}
+		if e.refutesRate() != c.gone || strings.Contains(e.describe(), "to waived") == c.gone {
+			t.Errorf("%s: %s", c.name, e.describe())
 		}
 	}
 }
@@ -205,18 +231,5 @@ func TestKeptFilesInSubfolders(t *testing.T) {
 	}
 	if got := keptFilesBelow(dir); len(got) != 1 || filepath.Base(got[0]) != "kept.toml" {
 		t.Errorf("got %q", got)
-	}
-}
-
-func TestEarlyExitIsStated(t *testing.T) {
-	o := keptFailure()
-	e := newEvidence(o, o.Rate, func(string) bool { return false })
-	trial := trialOf(run.WordOK, run.WordOK)
-	trial.Result.Caveats = []string{earlyExit}
-	for range minRuns {
-		e.add(trial)
-	}
-	if !e.refutesRate() || !strings.Contains(e.describe(), earlyExit) {
-		t.Error(e.describe())
 	}
 }

@@ -182,5 +182,5 @@ func sweepRate(results []*run.Result, failure *spec.Origin, s *scenario) *spec.R
 	}
 	// A sweep is rechecked only if it has failed, so one failure says nothing about the rate.
 	runs := len(results) - 1
-	return &spec.Rate{Runs: runs, Reached: runs, Failed: x.failed - 1, EachRun: x.basics(), SomeRun: x.someRun(nil)}
+	return &spec.Rate{Runs: runs, Reached: runs, Failed: x.failed - 1, EachRun: x.basics(), SomeRun: x.someRun(nil), Doubts: x.doubts}
 }

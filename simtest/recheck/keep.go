@@ -104,7 +104,7 @@ type measurement struct {
 	others   int    // runs with another violation
 }
 
-// measure runs fresh seeds until enough have failed, and derives the circumstances from them.
+// measure runs fresh seeds until enough have failed, and derives the circumstances and doubts from them.
 func measure(s Sampler, failure *spec.Origin, phase string, b Budget) (m measurement, err error) {
 	m.rate = &spec.Rate{Waived: []string{}}
 	x := newContrast(failure)
@@ -132,6 +132,7 @@ func measure(s Sampler, failure *spec.Origin, phase string, b Budget) (m measure
 			return true
 		}}
 	})
+	m.rate.Doubts = x.doubts
 	m.rate.EachRun = x.eachRun()
 	m.rate.SomeRun = x.someRun(m.rate.EachRun)
 	passes := slices.DeleteFunc(judged, func(c circumstances) bool { return slices.ContainsFunc(m.rate.EachRun, c.lacks) })

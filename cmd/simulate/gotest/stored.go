@@ -106,7 +106,8 @@ const testCheck, testStarted = "test ", "started: "
 // and were not skipped. Only verbose output names those that passed.
 func judgeTests(r *program.TestRun) (result *run.Result, started []string) {
 	result = new(*r.Result)
-	result.Verdicts = slices.Clone(r.Verdicts)
+	// Undecided tests count as skipped, so that they do not keep the fix of another test from being shown.
+	result.Verdicts = slices.DeleteFunc(slices.Clone(r.Verdicts), func(v run.Verdict) bool { return strings.HasPrefix(v.Check, testCheck) })
 	add := func(check string, failed bool, summary string) {
 		v := run.Verdict{Check: check, Verdict: run.WordOK, Liveness: check == "timeout"}
 		if failed {
@@ -137,16 +138,6 @@ func judgeTests(r *program.TestRun) (result *run.Result, started []string) {
 	}
 	add("timeout", timedOut, "the tests did not end in time")
 	add("exit", hasStatus && len(failed) == 0, "the test binary failed")
-	// A goroutine that ends the process after the tests does not fail them, but may be the former panic.
-	endedLate := slices.ContainsFunc(r.TestNotes, func(n program.TestNote) bool { return n.Key == "exit" })
-	result.Verdicts[len(result.Verdicts)-1].Unjudged = endedLate && !hasStatus
-	// A leak that has only fallen below the threshold is no evidence of a fix either.
-	leaks := slices.ContainsFunc(r.TestNotes, func(n program.TestNote) bool { return strings.Contains(n.Text, " are blocked for ever") })
-	for i := range result.Verdicts {
-		if v := &result.Verdicts[i]; leaks && v.Check == "goroutines" && v.Verdict == run.WordOK {
-			v.Unjudged = true
-		}
-	}
 	result.Judge()
 	return result, started
 }
@@ -280,6 +271,9 @@ func (s *testSubject) Run(seed uint64) (*recheck.Trial, error) {
 	t := &recheck.Trial{Subject: s}
 	t.Result, t.Reached = judgeTests(r)
 	t.Result.Scenario = s.in.Package
+	for _, test := range r.Undecided {
+		t.Skipped = append(t.Skipped, testCheck+test)
+	}
 	for _, test := range r.Skipped {
 		t.Skipped = append(t.Skipped, testCheck+test.Name)
 	}

@@ -54,7 +54,7 @@ func (t *tester) sweep(p *printer, module, dir string) error {
 	if t.list != "" {
 		last = t.seeds.First
 	}
-	sources := readPackage(dir, tests.Root())
+	sources := readPackage(dir)
 	step := status.Begin(p.progress(0))
 	defer step.End()
 	for r, err := range inOrder(t.seeds.First, last, t.jobs, tests.Run) {

@@ -66,6 +66,8 @@ func TestVerdicts(t *testing.T) {
 	t.Run("schedule", b.testSchedule)
 	t.Run("machine", b.testMachine)
 	t.Run("environment", b.testEnvironment)
+	t.Run("host", b.testHost)
+	t.Run("doubts", b.testDoubts)
 	t.Run("leaks", func(t *testing.T) {
 		b.expect(t, "-run OneLeak -seeds 1-2", run.ExitOK, `^note: seed 1: a goroutine .* blocked for ever.*\[chan send, for ever\].*fetch.go:9\nok  \tpkg\t0\.0`)
 		b.expect(t, "-run OneLeak -leaks", run.ExitSafety, `--- FAIL: goroutines: .*fetch.go:9 is blocked for ever`)
@@ -85,7 +87,8 @@ func TestVerdicts(t *testing.T) {
 		b.expect(t, "-run TestWaits", run.ExitSafety, cycle+`.*locks_test.go:14\n.*locks_test.go:15\n`)
 		b.expect(t, "-run DoesNotWait", run.ExitSafety, cycle+`.*locks_test.go:23\n.*locks_test.go:24\n`)
 		b.expect(t, "-run ReadsTwice", run.ExitSafety, cycle+`.*\[sync.RWMutex.RLock\].*\[sync.RWMutex.Lock\]`)
-		b.expect(t, "-run MutexAsSemaphore|HandsOverReadLock|SlowHandoff", run.ExitOK, `^ok`)
+		b.expect(t, "-run MutexAsSemaphore|HandsOverReadLock|SlowHandoff|TimerHandoff", run.ExitOK, `^ok`)
+		b.expect(t, "-run GivesUp", run.ExitSafety, `note: .*likely deadlock: `)
 		b.expect(t, "-run MissingHandoff", run.ExitSafety, `deadlock: `)
 	})
 	t.Run("time", func(t *testing.T) {

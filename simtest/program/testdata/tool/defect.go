@@ -18,6 +18,20 @@ func defect(_ *flag.FlagSet, args []string) {
 		os.WriteFile("log", make([]byte, 9000), 0o644)
 		time.Sleep(2 * time.Second)
 		panic("unrelated")
+	case "logged-panic":
+		println(os.WriteFile("log", make([]byte, 9000), 0o644).Error())
+		time.Sleep(2 * time.Second)
+		panic("closed")
+	case "late-index":
+		os.WriteFile("log", make([]byte, 9000), 0o644)
+		time.Sleep(2 * time.Second)
+		println(args[9])
+	case "cycle":
+		var a, b sync.Mutex
+		a.Lock()
+		go func() { b.Lock(); a.Lock() }()
+		time.Sleep(time.Second / 2)
+		b.Lock()
 	case "two-panics":
 		defer func() { panic("second") }()
 		panic("first")

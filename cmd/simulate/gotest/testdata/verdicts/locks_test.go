@@ -61,3 +61,17 @@ func TestMissingHandoff(*testing.T) {
 	go time.Sleep(30 * time.Second)
 	mu.Lock()
 }
+
+func TestTimerHandoff(*testing.T) {
+	var mu sync.Mutex
+	mu.Lock()
+	time.AfterFunc(30*time.Second, mu.Unlock)
+	mu.Lock()
+}
+
+func TestGivesUp(t *testing.T) {
+	var mu sync.Mutex
+	go both(&mu, &mu)
+	<-time.After(30 * time.Second)
+	t.Fail()
+}
