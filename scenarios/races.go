@@ -103,8 +103,26 @@ func (d raceDatabase) Now() sim.Time { return d.life.Sim.Now() }
 
 func (d raceDatabase) Healed() bool { return d.Now() >= sim.Time(d.life.Healed) }
 
+func clockTS(ts history.Timestamp) hlc.Timestamp {
+	return hlc.Timestamp{Wall: ts.Wall, Logical: ts.Logical}
+}
+
+// LookUp implements racesearch.Database.
+func (d raceDatabase) LookUp(changes []*race.RowChange) error {
+	all := make([]*always.RowChange, len(changes))
+	for i, c := range changes {
+		all[i] = &always.RowChange{Key: []byte(c.Key), Commit: clockTS(c.Commit)}
+	}
+	err := d.record.DecodeRows(all)
+	for i, c := range changes {
+		c.Table = all[i].Table
+		c.Before, c.After = all[i].Before, all[i].After
+	}
+	return err
+}
+
+// Answer implements racesearch.Database.
 func (d raceDatabase) Answer(questions []*race.Question) error {
-	clockTS := func(ts history.Timestamp) hlc.Timestamp { return hlc.Timestamp{Wall: ts.Wall, Logical: ts.Logical} }
 	all := make([]*always.WhatIf, len(questions))
 	for i, q := range questions {
 		all[i] = &always.WhatIf{Query: q.Query, Settings: q.Session.Settings(), Snapshot: clockTS(q.Snapshot), Commit: clockTS(q.Commit)}
@@ -112,7 +130,7 @@ func (d raceDatabase) Answer(questions []*race.Question) error {
 	}
 	err := d.record.Answer(all)
 	for i, q := range questions {
-		q.Changed, q.Answered = all[i].Changed, all[i].Answered
+		q.Answer = race.Answer{Changed: all[i].Changed, Answered: all[i].Answered, Before: all[i].Before, After: all[i].After}
 	}
 	return err
 }

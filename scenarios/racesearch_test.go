@@ -93,7 +93,7 @@ func TestRaceSearch(t *testing.T) {
 		{"late lock", search, read + block("SELECT id FROM t WHERE id = 0 FOR UPDATE;\n"+write), runs.ExitSafety, []string{"lost update"}},
 		{"accepted", search + "accept = ['lost update.*UPDATE t']", block(read + write), runs.ExitOK, nil},
 		{"reload with a lock", search, read + block("SELECT n FROM t WHERE id = 0 FOR UPDATE \\gset\n"+write), runs.ExitOK, nil},
-		{"ignored reload", search, block(read + "SELECT n FROM t WHERE id = 0 FOR UPDATE;\n" + write), runs.ExitOK, []string{"may have ignored its later read"}},
+		{"ignored reload", search, block(read + "SELECT n FROM t WHERE id = 0 FOR UPDATE;\n" + write), runs.ExitSafety, []string{"lost update"}},
 		{"subquery", level, block("UPDATE t SET n = (SELECT n + 1 FROM t WHERE id = 0) WHERE id = 0;\n\\sleep 300 ms\n"), runs.ExitSafety, []string{"lost update"}},
 		{"subquery on another row", level, block("UPDATE t SET n = (SELECT n + 1 FROM t WHERE id = 1) WHERE id = 0;\n\\sleep 300 ms\n"), runs.ExitOK, nil},
 		{"atomic", search, block(read + "UPDATE t SET n = n + 1 WHERE id = 0;\n"), runs.ExitOK, nil},

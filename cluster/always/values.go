@@ -67,12 +67,17 @@ func (d *descriptors) apply(commit *Commit) error {
 	return err
 }
 
+// root returns the table of which t is a partition, or else t.
+func (d *descriptors) root(t *catalog.Table) *catalog.Table {
+	for len(t.Parents) > 0 && d.tables[uint64(t.Parents[0])] != nil {
+		t = d.tables[uint64(t.Parents[0])]
+	}
+	return t
+}
+
 // columns returns the columns of a table for which keep returns true.
 func (d *descriptors) columns(t *catalog.Table, keep func(*catalog.Column) bool) (all []Column) {
-	root := t
-	for len(root.Parents) > 0 && d.tables[uint64(root.Parents[0])] != nil {
-		root = d.tables[uint64(root.Parents[0])]
-	}
+	root := d.root(t)
 	for i := range t.Columns {
 		if c := &t.Columns[i]; !c.Virtual && keep(c) {
 			inKey := slices.ContainsFunc(t.Primary().Columns, func(k catalog.IndexColumn) bool { return k.Column == c.ID })

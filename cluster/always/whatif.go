@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"simulacrum/db/hlc"
-	"simulacrum/db/kv"
 	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/types"
@@ -24,7 +23,12 @@ type WhatIf struct {
 	// Changed is the answer. Answered is not set if the query fails, for example because it writes,
 	// or if the questions together exceed Limit.
 	Changed, Answered bool
+	// Before and After are the rows of both results, if those differ and have at most 100 rows.
+	Before, After [][]string
 }
+
+// maxKeptRows limits the memory of an answer, since a run has thousands of questions.
+const maxKeptRows = 100
 
 // Answer evaluates the questions.
 func (r *Record) Answer(questions []*WhatIf) error {
@@ -51,6 +55,7 @@ func (r *Record) Answer(questions []*WhatIf) error {
 	})
 }
 
+// answer evaluates a question without and with the commit, and leaves the rows as they were.
 func (s *store) answer(t env.Task, server *conn.Server, q *WhatIf, commit *Commit) {
 	session, err := server.Open(t, conn.Options{Settings: q.Settings})
 	if err != nil {
@@ -63,12 +68,10 @@ func (s *store) answer(t env.Task, server *conn.Server, q *WhatIf, commit *Commi
 	}
 	s.apply(&Commit{Timestamp: q.Snapshot, writes: commit.writes}) // now() must not change
 	q.Answered = session.Run(t, "q", q.Args, &with) == nil
-	q.Changed = q.Answered && !slices.EqualFunc(without.Texts(), with.Texts(), slices.Equal)
-	for i, old := range s.old {
-		if old.Key != nil {
-			s.rows.Set(old)
-		} else {
-			s.rows.Delete(kv.KeyValue{Key: commit.writes[i].key})
-		}
+	before, after := without.Texts(), with.Texts()
+	q.Changed = q.Answered && !slices.EqualFunc(before, after, slices.Equal)
+	if q.Changed && max(len(before), len(after)) <= maxKeptRows {
+		q.Before, q.After = before, after
 	}
+	s.undo(commit)
 }

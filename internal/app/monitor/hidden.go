@@ -1,10 +1,11 @@
 package monitor
 
 import (
-	"regexp"
 	"slices"
+	"strings"
 
 	"simulacrum/db/sql/parser"
+	"simulacrum/internal/app/alwaysjudge"
 	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/app/race"
 	"simulacrum/internal/app/sqlscan"
@@ -14,8 +15,6 @@ import (
 // shows. Invariants must see each commit, so only sessions with invariants look them up.
 type hiddenWriters struct {
 	views map[string]bool // those that call a volatile function, directly or through other views
-	// hasCommittingProcedure is set if the body of some procedure has the word COMMIT.
-	hasCommittingProcedure bool
 }
 
 const hiddenWritersQuery = `WITH RECURSIVE writer(class, id) AS (
@@ -23,8 +22,7 @@ const hiddenWritersQuery = `WITH RECURSIVE writer(class, id) AS (
 		WHERE p.oid >= 16384 AND provolatile = 'v' AND lanname NOT IN ('c', 'internal')
 	UNION SELECT 'pg_class'::regclass, ev_class FROM writer JOIN pg_depend ON refclassid = class AND refobjid = id
 		JOIN pg_rewrite r ON classid = 'pg_rewrite'::regclass AND r.oid = objid)
-	SELECT relname FROM writer JOIN pg_class c ON class = 'pg_class'::regclass AND c.oid = id AND relkind = 'v'
-	UNION SELECT NULL FROM pg_proc WHERE prokind = 'p' AND prosrc ~* '\mcommit\M'`
+	SELECT relname FROM writer JOIN pg_class c ON class = 'pg_class'::regclass AND c.oid = id AND relkind = 'v'`
 
 // hiddenWriters returns those of the connection's database. They are cached until the next DDL.
 func (o *observer) hiddenWriters() *hiddenWriters {
@@ -39,11 +37,7 @@ func (o *observer) hiddenWriters() *hiddenWriters {
 		return w
 	}
 	for _, row := range rows {
-		if len(row[0]) == 0 {
-			w.hasCommittingProcedure = true
-		} else {
-			w.views[string(row[0])] = true
-		}
+		w.views[string(row[0])] = true
 	}
 	in.hiddenWriters.Store(database, w)
 	return w
@@ -63,17 +57,30 @@ func (o *observer) hidesWrite(s *pgproxy.Statement) bool {
 	return slices.ContainsFunc(s.Tokens, func(t parser.Token) bool { return views[t.Text] })
 }
 
-var (
-	commitWord = regexp.MustCompile(`(?i)\bcommit\b`)
-	callWord   = regexp.MustCompile(`(?i)\bcall\b`)
-)
+// innerCommit is a DO or CALL that may commit before its end. The proxy cannot see that state.
+type innerCommit struct {
+	statement string
+	words     []string // see reachableWords
+}
 
-// warnOfInnerCommits warns of a DO or CALL that may commit before its end, which the proxy cannot see.
-func (o *observer) warnOfInnerCommits(s *pgproxy.Statement) {
+// noteInnerCommit records a statement that is an innerCommit. In a transaction block, COMMIT would fail.
+func (o *observer) noteInnerCommit(s *pgproxy.Statement) {
 	if len(o.session.invariants) == 0 || s.Kind != sqlscan.Procedure || s.InBlock {
 		return
 	}
-	if commitWord.MatchString(s.Text) || callWord.MatchString(s.Text) && o.hiddenWriters().hasCommittingProcedure {
-		o.session.warn("the invariants are not checked after a COMMIT inside " + race.Abbreviate(race.Fingerprint(s.Redacted())))
+	r := o.follower.references()
+	if !r.commitsEarly(s.Statement) {
+		return
 	}
+	c := innerCommit{race.Abbreviate(race.Fingerprint(s.Redacted())), reachableWords(r.bodiesOf(s.Statement), r.code, r.effects)}
+	o.session.mu.Lock()
+	defer o.session.mu.Unlock()
+	if !slices.ContainsFunc(o.session.innerCommits, func(known innerCommit) bool { return slices.Equal(known.words, c.words) }) {
+		o.session.innerCommits = append(o.session.innerCommits, c)
+	}
+}
+
+// mayWrite reports whether the statement may write the table of a column. EXECUTE may write any.
+func (c innerCommit) mayWrite(column alwaysjudge.Column) bool {
+	return slices.Contains(c.words, strings.ToLower(column.Table)) || slices.Contains(c.words, "execute")
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -114,11 +115,45 @@ func (s *Session) countInserts(statements []*pgproxy.Statement, committed bool) 
 	}
 }
 
-// judgeInvariants adds the verdict, and an obligation for each invariant.
+// withInnerCommits returns the evidence for an invariant, or StatusUnknown if a routine may have
+// committed a state of its tables that was not evaluated.
+func (s *Session) withInnerCommits(state *invariantState, e run.Evidence) run.Evidence {
+	i := slices.IndexFunc(s.innerCommits, func(c innerCommit) bool { return slices.ContainsFunc(state.values.columns, c.mayWrite) })
+	if i < 0 || state.brokenBy != nil || e.Status == run.StatusUnknown {
+		return e
+	}
+	statement := s.innerCommits[i].statement
+	s.warn("the invariants are not checked after a COMMIT inside " + statement) // the set-up has no other report
+	e.Status = run.StatusUnknown
+	e.Text = "a real server does not show the state after a COMMIT inside " + statement
+	e.Remedy = "run without -upstream, commit from the client, or move the statement to -setup"
+	return e
+}
+
+// describeHeld returns the summary of a passing verdict, with the commits that it does not cover.
+func (s *Session) describeHeld() string {
+	var gaps []string
+	if slices.Contains(s.caveats, overlapCaveat) {
+		gaps = append(gaps, "that overlapped")
+	}
+	if slices.ContainsFunc(s.invariants, func(state *invariantState) bool { return state.skipped > 0 }) {
+		gaps = append(gaps, "after which a table was locked")
+	}
+	if s.unsplit.Load() {
+		gaps = append(gaps, "inside a query that could not be split")
+	}
+	text := checker.Plural(len(s.invariants), "invariant") + " held after each commit"
+	if len(gaps) > 0 {
+		text += " that was checked; run without -upstream to check those " + strings.Join(gaps, ", and those ")
+	}
+	return text
+}
+
+// judgeInvariants adds the worst verdict of the invariants, and an obligation for each.
 func (s *Session) judgeInvariants(r *Result) {
-	verdict := checker.Verdict{Check: alwaysjudge.Check, Valid: checker.OK, Summary: checker.Plural(len(s.invariants), "invariant") + " held after each commit"}
+	verdict := checker.Verdict{Check: alwaysjudge.Check, Valid: checker.OK, Summary: s.describeHeld()}
 	for _, state := range s.invariants {
-		e := state.evidence(len(r.Injections) > 0)
+		e := s.withInnerCommits(state, state.evidence(len(r.Injections) > 0))
 		obligation := run.Obligation{Kind: "invariant", Name: state.query, Evidence: e}
 		r.Obligations = append(r.Obligations, obligation)
 		v := checker.Verdict{Check: alwaysjudge.Check, Valid: checker.OK, Summary: obligation.String()}

@@ -72,6 +72,7 @@ func (o *observer) Splits(all []*pgproxy.Statement) bool {
 // NotSplit implements pgproxy.Observer.
 func (o *observer) NotSplit(all []*pgproxy.Statement, why string) {
 	first := race.Abbreviate(race.Fingerprint(all[0].Redacted()))
+	o.session.unsplit.Store(true)
 	o.session.warn(fmt.Sprintf("no fault, hold or invariant applies inside the query that starts with %s, because %s", first, why))
 }
 
@@ -84,7 +85,7 @@ func (o *observer) BeforeStatement(ctx context.Context, s *pgproxy.Statement) er
 		o.session.inspector.close() // its sessions would keep a database from being dropped or copied
 	}
 	o.definesFunctions = o.definesFunctions || s.Kind == sqlscan.DDL || s.Is(0, "do")
-	o.warnOfInnerCommits(s)
+	o.noteInnerCommit(s)
 	writes := o.writes(s)
 	return o.ask(func() error { return o.follower.beforeStatement(ctx, s, writes) })
 }
@@ -103,6 +104,7 @@ func (o *observer) BeforeCommit(ctx context.Context) error {
 func (o *observer) AfterCommit() error {
 	if o.definesFunctions {
 		o.session.inspector.forgetFunctions()
+		o.session.references.Clear()
 	}
 	o.definesFunctions = false
 	return o.ask(o.follower.afterCommit)

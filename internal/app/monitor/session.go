@@ -41,19 +41,24 @@ type Session struct {
 	// intervenes is set if the session has a fault or an invariant, so that a connection may have to
 	// wait for its follower. It does not change once the suite has connected.
 	intervenes atomic.Bool
+	// references maps a database to its *references.
+	references sync.Map
+	// unsplit is set once a query was sent whole although the session had to act inside it.
+	unsplit atomic.Bool
 
 	// mu stands in for the simulator's single thread. A held connection waits without it.
-	mu          sync.Mutex
-	faults      *inject.Faults
-	races       *racesearch.Search
-	holds       bool // a fault holds connections
-	invariants  []*invariantState
-	suiteEnded  atomic.Bool // later commits are no evidence for the invariants
-	disrupted   sim.Time
-	restarts    int
-	commits     int // that wrote
-	connections int
-	caveats     []string
+	mu           sync.Mutex
+	faults       *inject.Faults
+	races        *racesearch.Search
+	holds        bool // a fault holds connections
+	invariants   []*invariantState
+	innerCommits []innerCommit
+	suiteEnded   atomic.Bool // later commits are no evidence for the invariants
+	disrupted    sim.Time
+	restarts     int
+	commits      int // that wrote
+	connections  int
+	caveats      []string
 }
 
 // Start starts a session.
@@ -85,6 +90,9 @@ func (d *database) Answer(questions []*race.Question) error {
 	race.AnswerFromProbes(questions)
 	return nil
 }
+
+// LookUp adds nothing, since each inspected commit has reported its values.
+func (d *database) LookUp([]*race.RowChange) error { return nil }
 
 func (s *Session) apply(in *inject.Injection, trigger uint64) {
 	if in.Fault.Action == outside.DropIdle {

@@ -13,10 +13,17 @@ import (
 
 // assignments are the columns that one execution of a statement updates.
 type assignments struct {
-	args []types.Datum
-	all  []string
+	args   []types.Datum
+	tables []string // that it updates
+	all    []string
 	// overwritten are those whose new value comes from the client, and whose old value is not tested.
 	overwritten []string
+	// guarded are those whose new value comes from the client, and whose old value WHERE tests.
+	guarded []string
+	// replaced are all whose new value is not computed from the stored one, whatever its source.
+	replaced []string
+	// merged are those with an assignment such as d = d || $1, which replaces fields of a JSON object.
+	merged []string
 	// parts has the JSON path, subscript or field of each column that is assigned only in part.
 	parts map[string]string
 	// clientTables are the aliases of the sources that hold the client's values, as in FROM (VALUES ...) v.
@@ -35,6 +42,7 @@ func (s *Statement) assignments() *assignments {
 	return s.assigned
 }
 
+// assignmentsOf returns the assignments of a statement with the given arguments.
 func assignmentsOf(sql string, args []types.Datum) *assignments {
 	a := &assignments{args: args, parts: map[string]string{}}
 	root := parse(sql)
@@ -42,16 +50,49 @@ func assignmentsOf(sql string, args []types.Datum) *assignments {
 		switch n := node.(type) {
 		case *tree.Update:
 			a.clientTables = clientTablesOf(n.From)
-			a.add(n.Set, columnsOf(n.Where, append(otherTables(root, n), a.clientTables...)...))
+			a.tables = append(a.tables, n.Table.Name.Table)
+			a.add(n.Set, updatedName(n), columnsOf(n.Where, append(otherTables(root, n), a.clientTables...)...))
 		case *tree.Insert:
-			if n.OnConflict != nil {
-				a.add(n.OnConflict.Update, columnsOf(n.OnConflict.Where))
+			if n.OnConflict != nil && n.OnConflict.Update != nil {
+				a.tables = append(a.tables, n.Table.Table)
+				a.add(n.OnConflict.Update, insertedName(n), columnsOf(n.OnConflict.Where))
 			} else if n.Upsert {
-				a.add([]*tree.Assignment{{Columns: n.Columns}}, nil)
+				a.add([]*tree.Assignment{{Columns: n.Columns}}, insertedName(n), nil)
 			}
 		}
 	})
 	return a
+}
+
+func updatedName(n *tree.Update) string { return cmp.Or(n.Table.Alias.Name, n.Table.Name.Table) }
+
+func insertedName(n *tree.Insert) string { return cmp.Or(n.Alias, n.Table.Table) }
+
+// usesColumn reports whether an expression names a column of the target row outside of its subqueries.
+func usesColumn(x tree.Expr, target, column string) (uses bool) {
+	nested := map[tree.Node]bool{}
+	tree.Walk(x, func(node tree.Node) {
+		switch n := node.(type) {
+		case *tree.Select:
+			tree.Walk(n, func(inner tree.Node) { nested[inner] = true })
+		case *tree.ColumnRef:
+			last := len(n.Parts) - 1
+			ofTarget := !nested[n] && (last == 0 || n.Parts[last-1] == target)
+			uses = uses || ofTarget && n.Parts[last] == column
+		}
+	})
+	return uses
+}
+
+// readsRows reports whether a node names a table or a column.
+func readsRows(root tree.Node) (reads bool) {
+	tree.Walk(root, func(node tree.Node) {
+		switch node.(type) {
+		case *tree.TableRef, *tree.ColumnRef:
+			reads = true
+		}
+	})
+	return reads
 }
 
 // otherTables returns the names of the tables that an update only reads. It returns nil if the
@@ -73,14 +114,7 @@ func otherTables(root tree.Node, update *tree.Update) (names []string) {
 // clientTablesOf returns the aliases of the sources that read no stored rows.
 func clientTablesOf(from []tree.TableExpr) (aliases []string) {
 	for _, source := range from {
-		readsRows := false
-		tree.Walk(source, func(node tree.Node) {
-			switch node.(type) {
-			case *tree.TableRef, *tree.ColumnRef:
-				readsRows = true
-			}
-		})
-		if readsRows {
+		if readsRows(source) {
 			continue
 		}
 		switch n := source.(type) {
@@ -93,8 +127,8 @@ func clientTablesOf(from []tree.TableExpr) (aliases []string) {
 	return aliases
 }
 
-// add records the assignments of one SET clause, whose WHERE tests the given columns.
-func (a *assignments) add(set []*tree.Assignment, tested []string) {
+// add records the assignments of one SET clause on the named target, whose WHERE tests the given columns.
+func (a *assignments) add(set []*tree.Assignment, target string, tested []string) {
 	for _, item := range set {
 		for _, column := range item.Columns {
 			part, x := a.splitPart(item, column)
@@ -103,7 +137,17 @@ func (a *assignments) add(set []*tree.Assignment, tested []string) {
 			}
 			a.all = append(a.all, column)
 			a.parts[column] += part
-			if a.isClientValue(x, column) && !slices.Contains(tested, column) && !modificationStamp.MatchString(column) {
+			fromClient := a.isClientValue(x, column)
+			if fromClient || !usesColumn(x, target, column) {
+				a.replaced = append(a.replaced, column)
+			} else if op, ok := x.(*tree.Binary); ok && op.Op == "||" {
+				a.merged = append(a.merged, column)
+			}
+			switch {
+			case !fromClient || modificationStamp.MatchString(column):
+			case slices.Contains(tested, column):
+				a.guarded = append(a.guarded, column)
+			default:
 				a.overwritten = append(a.overwritten, column)
 			}
 		}

@@ -12,6 +12,10 @@
 // therefore uses keys only to select candidates. It then has each query evaluated on its snapshot,
 // with and without the other transaction's writes, and drops the candidate if the results are equal.
 //
+// A plain overwrite of a column that was read is a lost update. A guard, a second read, a view, a routine
+// or a subquery leaves that in doubt, and Find then decides by the stored values: see originOf and
+// sharedRow.judgeQuery. What they do not decide is reported as Unjudged.
+//
 // A connection is held before these statements, to find these races:
 //
 //   - a write or a locking read that is not the first statement of its request: lost updates,

@@ -3,7 +3,6 @@ package race
 import (
 	"cmp"
 	"slices"
-	"sort"
 
 	"simulacrum/checker/history"
 	"simulacrum/checker/observed"
@@ -20,7 +19,7 @@ const (
 	// WriteSkew is two requests that write different rows, and each changes what the other has read.
 	WriteSkew
 	// Unjudged is an overlap with a statement that cannot be evaluated again, such as the call of a
-	// function that writes, or with a second read that the client may have ignored.
+	// function that writes, or with an overwrite whose value may come from an outdated read.
 	// It may be any of the other kinds, or no race.
 	Unjudged
 	// StaleRead is any other request that commits after another has changed what it read. It is
@@ -39,10 +38,16 @@ type Question struct {
 	Statement        conn.Statement // has the arguments
 	Session          conn.SessionInfo
 	Snapshot, Commit history.Timestamp
-	// Changed is the answer. It is valid if Answered is set.
-	Changed, Answered bool
+	Answer
 
 	read *Statement
+}
+
+// Answer is the effect of a commit on the result of a query. It is valid if Answered is set.
+type Answer struct {
+	Changed, Answered bool
+	// Before and After are the rows of both results, if those differ and neither is large.
+	Before, After [][]string
 }
 
 // missedWrite is an anti-dependency: a statement read a snapshot without another request's write.
@@ -50,7 +55,7 @@ type missedWrite struct {
 	read, write *step
 	snapshot    history.Timestamp
 	question    Question
-	query       string // the part of the read that matters, or "" for all of it
+	query       string // that of a valueQuery, or "" for the whole read
 }
 
 // race is one occurrence of a pattern. The victim is the side that committed last.
@@ -62,7 +67,13 @@ type race struct {
 	column string // of a lost update; "" if the whole row was replaced
 	// inferred is set for a lost update whose read does not name the column. Only a changed result proves it.
 	inferred bool
-	reread   bool // see findEqualWrite
+	reread   bool // a later statement has returned data of the other side
+	// suspects are the victim's steps that valueJudge examines. It sets proven for a lost update, or
+	// else may set doubtful to a race of the kind Unjudged, which has a doubt.
+	suspects []*step
+	proven   bool
+	doubtful *race
+	doubt    doubt
 	// reverse are the reads by which the other side may have missed the victim's writes. Of a write
 	// skew, it is the one that did.
 	reverse []*missedWrite
@@ -72,8 +83,9 @@ type race struct {
 const MaxCandidates = 500
 
 // Find returns the races among the committed transactions, by pattern, and reports whether it
-// skipped candidates. It calls answer once, with all its questions.
-func (t *Tracker) Find(answer func([]*Question)) (patterns []*Pattern, skipped bool) {
+// skipped candidates. It calls answer once with all its questions, and then lookUp with the rows
+// whose values it needs.
+func (t *Tracker) Find(answer func([]*Question), lookUp func([]*RowChange)) (patterns []*Pattern, skipped bool) {
 	slices.SortStableFunc(t.writers, func(a, b *Txn) int { return a.TS.Compare(b.TS) })
 	var all []*race
 	var questions []*Question
@@ -95,37 +107,48 @@ func (t *Tracker) Find(answer func([]*Question)) (patterns []*Pattern, skipped b
 		}
 	}
 	answer(questions)
-	return group(slices.DeleteFunc(all, func(r *race) bool { return !r.confirm() })), skipped
+	values := valueJudge{rowHistory: rowHistory{writers: t.writers}, serial: map[codePath][]serialWrite{}}
+	for _, r := range all {
+		if q := r.missed.question; q.Changed || !q.Answered {
+			values.add(r)
+		}
+	}
+	lookUp(values.pending)
+	values.judge()
+	var confirmed []*race
+	for _, r := range all {
+		isRace := r.confirm()
+		if isRace {
+			confirmed = append(confirmed, r)
+		}
+		isReported := isRace && r.kind != StaleRead
+		if r.doubtful != nil && !isReported {
+			confirmed = append(confirmed, r.doubtful)
+		}
+	}
+	return group(confirmed), skipped
 }
 
 // candidates returns the possible races between a transaction and those that committed before it,
 // both within one of its statements and across several.
 func candidates(victim *Txn, earlier []*Txn) (all []*race) {
-	steps, oldest := victim.request(), victim.TS
-	for _, s := range steps {
-		for _, r := range s.reads() {
-			if ts := s.snapshot(&r); r.Lock == observed.Unlocked && !ts.IsZero() && ts.Compare(oldest) < 0 {
-				oldest = ts
-			}
-		}
-	}
-	concurrent := earlier[sort.Search(len(earlier), func(i int) bool { return earlier[i].TS.Compare(oldest) > 0 }):]
-	for _, other := range concurrent {
+	steps := victim.request()
+	for _, other := range committedAfter(earlier, oldestSnapshot(victim.TS, steps...)) {
 		if other.Client == victim.Client {
 			continue
 		}
-		all = append(all, lostWithinStatements(victim, other)...)
+		all = append(all, withinStatements(victim, other)...)
 		for _, m := range missedWrites(steps, other) {
 			r := &race{kind: StaleRead, victim: victim, missed: m, write: victim.written[0].by}
 			later := steps[slices.Index(steps, m.read)+1:]
 			if !r.findOverwrite(later) && !r.inferOverwrite(later) {
-				if slices.ContainsFunc(later, func(s *step) bool { return len(s.shape.results) > 0 && s.saw(other) }) {
-					if r.findEqualWrite(later) {
-						all = append(all, r)
-					}
+				r.suspects = slices.DeleteFunc(slices.Clone(later), func(s *step) bool { return s.txn != victim || len(s.writes()) == 0 })
+				r.reread = slices.ContainsFunc(later, func(s *step) bool { return len(s.shape.results) > 0 && s.maySee(other) })
+				if !r.reread {
+					r.reverse = missedWrites(other.request(), victim)
+				} else if !slices.ContainsFunc(r.suspects, func(s *step) bool { return s.overwrittenStep(other) != nil }) {
 					continue
 				}
-				r.reverse = missedWrites(other.request(), victim)
 			}
 			all = append(all, r)
 		}
@@ -160,13 +183,37 @@ func (s *step) saw(writer *Txn) bool {
 	})
 }
 
+// maySee is like saw, but includes what is uncertain on a real server: a read while the commit was
+// in flight, and one in a function, which takes snapshots of its own.
+func (s *step) maySee(writer *Txn) bool {
+	visible := cmp.Or(writer.sent, writer.TS)
+	return slices.ContainsFunc(s.reads(), func(r observed.Read) bool {
+		latest := s.snapshot(&r)
+		if s.indirect {
+			latest = s.done
+		}
+		return latest.Compare(visible) >= 0 && len(writer.writesIn(r.Key, r.End)) > 0
+	})
+}
+
+// coversAny reports whether one of the writes is in the span of one of the reads.
+func coversAny(reads []observed.Read, writes []observed.Write) bool {
+	return slices.ContainsFunc(writes, func(w observed.Write) bool {
+		return slices.ContainsFunc(reads, func(r observed.Read) bool { return w.Key == r.Key || r.Key < w.Key && w.Key < r.End })
+	})
+}
+
 // findOverwrite makes the race a lost update, if one of the victim's later steps overwrites a column
 // that it has read and that the other side has assigned.
 func (r *race) findOverwrite(later []*step) bool {
 	other := r.missed.write.txn
 	for i, s := range later {
 		for _, column := range s.assignments().overwritten {
-			readAgain := func(between *step) bool { return between.shape.returns(column) && between.saw(other) }
+			readAgain := func(between *step) bool {
+				// A view or a function may return the column under another name.
+				isIndirect := !between.shape.writes && !between.shape.sharesTable(s.shape) && coversAny(between.reads(), s.writes())
+				return (between.shape.returns(column) || isIndirect) && between.maySee(other)
+			}
 			if s.txn != r.victim || !r.missed.read.shape.returns(column) || !r.missed.read.shape.sharesTable(s.shape) || slices.ContainsFunc(later[:i], readAgain) {
 				continue
 			}
@@ -200,7 +247,7 @@ func (r *race) inferOverwrite(later []*step) bool {
 	}
 	deleted := false
 	for _, s := range later {
-		if (len(s.shape.results) > 0 || !s.shape.writes) && s.saw(other) {
+		if (len(s.shape.results) > 0 || !s.shape.writes) && s.maySee(other) {
 			return false // the client may have read the new value
 		}
 		i := slices.IndexFunc(s.writes(), func(w observed.Write) bool { return w.Key == key && !w.Undone })
@@ -245,8 +292,11 @@ func (s *step) erases(writes []writtenKey, read *step) (column string) {
 	return column
 }
 
-// confirm applies the answers to a candidate, and reports whether it is a race.
+// confirm applies the answers and the result of valueJudge to a candidate, and reports whether it is a race.
 func (r *race) confirm() bool {
+	if r.proven || r.reread || r.isWithinStatement() {
+		return r.proven
+	}
 	if q := r.missed.question; !q.Changed {
 		if !q.Answered && (r.kind != LostUpdate || r.inferred) {
 			r.kind = Unjudged

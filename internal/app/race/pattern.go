@@ -86,13 +86,16 @@ func (p *Pattern) Expression() string {
 	return p.Kind.String() + ".*" + regexp.QuoteMeta(string(write[:min(len(write), 120)]))
 }
 
-// WhyUnjudged returns the reason for the kind Unjudged.
+// WhyUnjudged returns the reason for the kind Unjudged, and a remedy.
 func (p *Pattern) WhyUnjudged() string {
-	if p.races[0].reread {
-		return "both wrote the same value, and the second may have ignored its later read"
+	if p.MayBeLostUpdate() {
+		return string(p.races[0].doubt) + ", or add an invariant"
 	}
-	return "a statement could not be evaluated again"
+	return "a statement could not be evaluated again, so only your own checks judge it; add an invariant"
 }
+
+// MayBeLostUpdate reports whether the pattern is an overwrite whose values do not show their origin.
+func (p *Pattern) MayBeLostUpdate() bool { return p.races[0].doubt != "" }
 
 // Count returns the number of transactions that committed after an outdated read.
 func (p *Pattern) Count() int { return len(p.races) }

@@ -133,6 +133,7 @@ type shape struct {
 	locks       bool
 	skipsLocked bool
 	inserts     bool
+	deletes     bool
 	hasQuery    bool // it is or contains a SELECT
 	// usesUserTables is set if it writes, or reads something other than the catalog.
 	usesUserTables bool
@@ -188,6 +189,7 @@ func (s *shape) classify(root tree.Statement, scanned *sqlscan.Statement) {
 	case *tree.Update:
 		returning = n.Returning
 	case *tree.Delete:
+		s.deletes = true
 		returning = n.Returning
 	case *tree.Call, *tree.Do:
 		s.writes = true
@@ -244,6 +246,9 @@ func (s *shape) returns(column string) bool {
 	return slices.Contains(s.results, column) || slices.Contains(s.results, "*")
 }
 
+// hasSources reports whether the statement writes, and reads more than its target rows.
+func (s *shape) hasSources() bool { return s.writes && (s.hasQuery || len(s.tables) > 1) }
+
 func (s *shape) sharesTable(other *shape) bool {
 	return slices.ContainsFunc(s.tables, func(name string) bool { return slices.Contains(other.tables, name) })
 }
@@ -276,6 +281,11 @@ func queryOf(sql string) string {
 	if query == nil {
 		return ""
 	}
+	return withoutLocks(query)
+}
+
+// withoutLocks removes the locking clauses of a query, and returns its text.
+func withoutLocks(query *tree.Select) string {
 	tree.Walk(query, func(node tree.Node) {
 		if s, ok := node.(*tree.Select); ok {
 			s.Locking = nil

@@ -45,21 +45,3 @@ func TestOverwrittenColumns(t *testing.T) {
 		}
 	}
 }
-
-func TestSelfQuery(t *testing.T) {
-	const upsert = "INSERT INTO t SELECT id, n + 1 FROM t ON CONFLICT (id) DO UPDATE SET "
-	for sql, want := range map[string]string{
-		"UPDATE t SET n = (SELECT n FROM t) + 1":         "n",
-		"UPDATE t SET n = (SELECT n FROM t) + n":         "",
-		"UPDATE t SET n = (SELECT n FROM u)":             "",
-		"UPDATE t SET n = (SELECT m FROM t)":             "",
-		"UPDATE t SET n = (SELECT n FROM t) WHERE n = 1": "",
-		upsert + "n = excluded.n":                        "n",
-		upsert + "n = t.n + excluded.n":                  "",
-		upsert + "n = 0":                                 "",
-	} {
-		if got, _ := selfQuery(sql); got != want {
-			t.Errorf("%s: got %q, want %q", sql, got, want)
-		}
-	}
-}

@@ -28,6 +28,8 @@ type Database interface {
 	Healed() bool
 	// Answer fills in the answers that it can find.
 	Answer([]*race.Question) error
+	// LookUp fills in the values that it can find.
+	LookUp([]*race.RowChange) error
 }
 
 // Search is the state of the search in one run.
@@ -166,6 +168,10 @@ func (s *Search) analyze() {
 	patterns, skipped := s.tracker.Find(func(questions []*race.Question) {
 		if err := s.db.Answer(questions); err != nil {
 			s.gaps = append(s.gaps, "some queries were not evaluated, so write skews may be missing: "+err.Error())
+		}
+	}, func(changes []*race.RowChange) {
+		if err := s.db.LookUp(changes); err != nil {
+			s.gaps = append(s.gaps, "some rows were not decoded, so lost updates may be missing: "+err.Error())
 		}
 	})
 	if skipped {

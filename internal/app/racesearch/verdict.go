@@ -33,13 +33,15 @@ func (r *Config) acceptsName(name string) bool {
 	return slices.ContainsFunc(r.Accept, func(re string) bool { return regexp.MustCompile(re).MatchString(name) })
 }
 
-// Judge ends the search and returns its verdict. The caveats are the patterns that do not fail, and
-// the goals what some run of a sweep must reach. cut is set if the run was stopped early.
+// Judge ends the search and returns its verdict, which names the patterns that it could not judge.
+// The caveats are the patterns that do not fail, and the goals what some run of a sweep must reach.
+// cut is set if the run was stopped early.
 func (s *Search) Judge(cut bool) (v checker.Verdict, caveats []string, goals []runs.EventCount) {
 	s.analyze()
 	config := &s.config
 	v = checker.Verdict{Check: Check, Valid: checker.OK}
-	var accepted, unjudged, tolerated int
+	var accepted, tolerated int
+	var unjudged []string
 	for _, p := range s.patterns {
 		switch {
 		case config.accepts(p):
@@ -47,8 +49,9 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, caveats []string, goals []r
 		case config.fails(p):
 			addViolation(&v, p)
 		case p.Kind == race.Unjudged:
-			unjudged++
-			caveats = append(caveats, p.Name+" ("+p.WhyUnjudged()+", so only your own checks judge it)")
+			text := p.Name + " (" + p.WhyUnjudged() + ")"
+			unjudged = append(unjudged, text)
+			caveats = append(caveats, text)
 		default:
 			tolerated++
 			if p.Kind != race.StaleRead {
@@ -83,7 +86,10 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, caveats []string, goals []r
 	v.Counts = []checker.Count{{Name: "holds", N: int64(holds)}, {Name: "contended holds", N: int64(contended)}, {Name: "overtaken holds", N: int64(overtaken)}}
 	if v.Valid == checker.OK {
 		v.Summary = fmt.Sprintf("no failing pattern, %d accepted, %d not judged and %d others; %s, of which %d met another connection; "+
-			"exempt are columns like updated_at, and races inside one function call", accepted, unjudged, tolerated, checker.Plural(holds, "hold"), contended)
+			"exempt are columns like updated_at, and races inside one function call", accepted, len(unjudged), tolerated, checker.Plural(holds, "hold"), contended)
+		if len(unjudged) > 0 {
+			v.Summary += "; it does not cover the " + strings.Join(unjudged, ", nor the ")
+		}
 		v.Unjudged = len(s.schedulers) > 0 && contended == 0
 		if v.Unjudged && config.Search && !cut {
 			v.Valid, v.Unjudged = checker.Vacuous, false
