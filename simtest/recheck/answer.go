@@ -117,9 +117,6 @@ func (s *search) conclude(r *Report, program string) {
 		r.Answer, r.Exit, r.Confidence = Gone, run.ExitOK, fisher.Confidence
 		highest := 1 - math.Pow(1-fisher.Confidence, 1/float64(s.swept.judged()))
 		lines = append(lines, fmt.Sprintf("The confidence is %.0f%%. A failure in less than %.2g%% of the seeds could remain.", 100*r.Confidence, 100*highest))
-		if s.Origin.Check == racesCheck {
-			lines = append(lines, "The check of races trusts any update that tests the column in its WHERE. Only an invariant shows that such a test is right.")
-		}
 	}
 	r.Reason = strings.Join(lines, "\n")
 	if s.swept != nil {

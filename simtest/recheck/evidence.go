@@ -23,9 +23,6 @@ const (
 	maxQuickRuns = 300
 )
 
-// racesCheck is the check that finds races from the statements of SQL clients.
-const racesCheck = "races"
-
 // evidence counts passing runs against a former failure rate.
 type evidence struct {
 	eachRun, someRun []string

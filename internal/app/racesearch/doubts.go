@@ -1,7 +1,7 @@
 package racesearch
 
 import (
-	"strings"
+	"fmt"
 
 	"simulacrum/internal/app/race"
 	runs "simulacrum/simtest/run"
@@ -14,11 +14,17 @@ func (s *Search) Doubts() (doubts []runs.Doubt) {
 		return nil
 	}
 	for _, p := range s.patterns {
-		canFail := p.Kind == race.LostUpdate || p.Kind == race.WriteSkew
-		if canFail && !s.config.fails(p) && !s.config.accepts(p) {
-			kind, _, _ := strings.Cut(p.Name, ":")
-			doubts = append(doubts, runs.Doubt{Name: p.Name, Text: "possible " + p.Name, Check: Check, Reason: kind, Symptom: true})
+		if s.config.fails(p) || s.config.accepts(p) {
+			continue
 		}
+		doubt := runs.Doubt{Name: p.Name, Text: "possible " + p.Name, Check: Check, Reason: fmt.Sprint(p.Kind), Symptom: true}
+		if p.MayBeLostUpdate() {
+			doubt.Text = p.Name + " (" + p.WhyUnjudged() + ")"
+			doubt.Reason = fmt.Sprint(race.LostUpdate)
+		} else if p.Kind != race.LostUpdate && p.Kind != race.WriteSkew {
+			continue
+		}
+		doubts = append(doubts, doubt)
 	}
 	return doubts
 }
