@@ -27,6 +27,7 @@ func TestLostUpdatesByValues(t *testing.T) {
 	)
 	twoOverlaps := strings.NewReplacer(`seed=2 a.sql"`, `seed=2 a.sql", "T+7s c1 seed=3 a.sql", "T+7.2s c2 seed=4 a.sql"`,
 		"CREATE TABLE docs", `CREATE FUNCTION put(x int) RETURNS void LANGUAGE sql AS 'UPDATE t SET n = x WHERE id = 0';
+		CREATE FUNCTION get(i int) RETURNS int STABLE LANGUAGE sql AS 'SELECT n FROM t WHERE id = i';
 		CREATE FUNCTION bump(x int) RETURNS void LANGUAGE sql AS 'UPDATE t SET n = n + x WHERE id = 0'; CREATE TABLE docs`,
 		"[1, 1]", `{"a": 1}`)
 	for _, c := range []struct{ name, script, want string }{
@@ -34,6 +35,12 @@ func TestLostUpdatesByValues(t *testing.T) {
 		{"guard with a ledger", read + amount + write + " AND n >= 0" + ledger, lost},
 		{"guard without a formula", read + amount + write + " AND n >= 0", doubt},
 		{"compare and set", read + next + write + " AND n = :n", sound},
+		{"useless guard in CASE", read + next + "UPDATE t SET n = CASE WHEN n >= 0 THEN :m ELSE n END WHERE id = 0", lost},
+		{"compare and set in CASE", read + next + "UPDATE t SET n = CASE WHEN n = :n THEN :m ELSE n END WHERE id = 0", sound},
+		{"greatest", read + next + "UPDATE t SET n = greatest(n, :m) WHERE id = 0", lost},
+		{"greatest of an independent value", read + amount + "UPDATE t SET n = greatest(n, :d) WHERE id = 0", sound},
+		{"stable function", "UPDATE t SET n = get(0) + 1 WHERE id = 0;\n" + pause, lost},
+		{"stable function on another row", "UPDATE t SET n = get(1) + :client_id + 1 WHERE id = 0;\n" + pause, sound},
 		{"maximum", read + "\\set m :n * 10 + :client_id\n" + write + " AND n < :m", sound},
 		{"unused RETURNING", read + touch + ";\n" + next + write, lost},
 		{"used RETURNING", read + touch + " \\gset\n" + next + write, sound},

@@ -18,9 +18,9 @@ type assignments struct {
 	all    []string
 	// overwritten are those whose new value comes from the client, and whose old value is not tested.
 	overwritten []string
-	// guarded are those whose new value comes from the client, and whose old value WHERE tests.
+	// guarded are those whose new value comes from the client, and whose old value is tested.
 	guarded []string
-	// replaced are all whose new value is not computed from the stored one, whatever its source.
+	// replaced are all whose new value may not be computed from the stored one.
 	replaced []string
 	// merged are those with an assignment such as d = d || $1, which replaces fields of a JSON object.
 	merged []string
@@ -138,13 +138,18 @@ func (a *assignments) add(set []*tree.Assignment, target string, tested []string
 			a.all = append(a.all, column)
 			a.parts[column] += part
 			fromClient := a.isClientValue(x, column)
-			if fromClient || !usesColumn(x, target, column) {
+			chooses := a.choosesClientValue(x, column)
+			if fromClient || chooses || !usesColumn(x, target, column) {
 				a.replaced = append(a.replaced, column)
 			} else if op, ok := x.(*tree.Binary); ok && op.Op == "||" {
 				a.merged = append(a.merged, column)
 			}
+			_, isCase := x.(*tree.Case)
 			switch {
-			case !fromClient || modificationStamp.MatchString(column):
+			case modificationStamp.MatchString(column):
+			case !fromClient && chooses && isCase:
+				a.guarded = append(a.guarded, column)
+			case !fromClient:
 			case slices.Contains(tested, column):
 				a.guarded = append(a.guarded, column)
 			default:
@@ -232,6 +237,32 @@ func (a *assignments) simplify(x tree.Expr) tree.Expr {
 	}
 	return x
 }
+
+// choosesClientValue reports whether x decides by the stored value whether to take the client's, as
+// greatest(n, $1) does. A compare-and-set in CASE does not count, since it takes no outdated value.
+func (a *assignments) choosesClientValue(x tree.Expr, column string) bool {
+	isClients := func(x tree.Expr) bool { return a.isClientValue(a.simplify(x), column) }
+	isOther := func(x tree.Expr) bool { return !isClients(x) && !a.isColumn(a.simplify(x), column) }
+	var choices []tree.Expr
+	switch n := x.(type) {
+	case *tree.Func:
+		if name := n.Name[len(n.Name)-1]; name == "greatest" || name == "least" {
+			choices = n.Args
+		}
+	case *tree.Case:
+		for _, when := range n.Whens {
+			if n.X != nil || equalityTest.MatchString(tree.String(when.Cond)) {
+				return false
+			}
+			choices = append(choices, when.Then)
+		}
+		choices = append(choices, n.Else)
+	}
+	return slices.ContainsFunc(choices, isClients) && !slices.ContainsFunc(choices, isOther)
+}
+
+// equalityTest matches a printed condition that tests for equality or its opposite.
+var equalityTest = regexp.MustCompile(` (=|<>|!=|DISTINCT FROM) `)
 
 // isClientValue reports whether x may give a column a value that does not depend on the stored row.
 func (a *assignments) isClientValue(x tree.Expr, column string) bool {

@@ -14,7 +14,7 @@
 //
 // A plain overwrite of a column that was read is a lost update. A guard, a second read, a view, a routine
 // or a subquery leaves that in doubt, and Find then decides by the stored values: see originOf and
-// sharedRow.judgeQuery. What they do not decide is reported as Unjudged.
+// sharedRow.judgeQuery. An overwrite that remains in doubt has the kind Unjudged.
 //
 // A connection is held before these statements, to find these races:
 //

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/tree"
 	"simulacrum/internal/app/sqlscan"
@@ -135,6 +136,7 @@ type shape struct {
 	inserts     bool
 	deletes     bool
 	hasQuery    bool // it is or contains a SELECT
+	hasCall     bool // see callsUserFunction
 	// usesUserTables is set if it writes, or reads something other than the catalog.
 	usesUserTables bool
 	// opaque is set if it may affect other connections in a way that the fields above do not show.
@@ -204,7 +206,19 @@ func (s *shape) classify(root tree.Statement, scanned *sqlscan.Statement) {
 		s.results = append(s.results, columnsOf(item.X)...)
 	}
 	s.data = true
+	s.hasCall = callsUserFunction(root)
 	tree.Walk(root, s.visit)
+}
+
+// callsUserFunction reports whether a node calls a function that is not built in, and so may read tables.
+func callsUserFunction(root tree.Node) (calls bool) {
+	tree.Walk(root, func(node tree.Node) {
+		if f, ok := node.(*tree.Func); ok {
+			name := f.Name[len(f.Name)-1]
+			calls = calls || sqlscan.MayBeUserFunction(name) && len(builtins.Functions(name)) == 0
+		}
+	})
+	return calls
 }
 
 func (s *shape) visit(node tree.Node) {
@@ -246,8 +260,11 @@ func (s *shape) returns(column string) bool {
 	return slices.Contains(s.results, column) || slices.Contains(s.results, "*")
 }
 
-// hasSources reports whether the statement writes, and reads more than its target rows.
-func (s *shape) hasSources() bool { return s.writes && (s.hasQuery || len(s.tables) > 1) }
+// hasSources reports whether the statement writes, and may read more than its target rows.
+func (s *shape) hasSources() bool {
+	readsMore := s.hasQuery || s.hasCall || len(s.tables) > 1
+	return s.writes && readsMore
+}
 
 func (s *shape) sharesTable(other *shape) bool {
 	return slices.ContainsFunc(s.tables, func(name string) bool { return slices.Contains(other.tables, name) })

@@ -11,7 +11,7 @@ import (
 type doubt string
 
 const (
-	guardDoubt    doubt = "its WHERE accepted a value that had changed since the read; compare with the value that was read"
+	guardDoubt    doubt = "its condition accepted a value that had changed since the read; compare with the value that was read"
 	rereadDoubt   doubt = "the request may have ignored its later read; lock the row at the first read"
 	indirectDoubt doubt = "the request may have written a value from its outdated read; lock the row at that read"
 	queryDoubt    doubt = "the statement may have written a value from its outdated snapshot; lock the row in an earlier statement"

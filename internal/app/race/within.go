@@ -84,7 +84,8 @@ func valueQueries(sql string) (all []valueQuery) {
 		for _, item := range set {
 			for i, column := range item.Columns {
 				x := valueOf(item, i)
-				if readsRows(x) && !usesColumn(x, target, column) && !modificationStamp.MatchString(column) {
+				fromRows := readsRows(x) || callsUserFunction(x)
+				if fromRows && !usesColumn(x, target, column) && !modificationStamp.MatchString(column) {
 					core := &tree.SelectCore{Items: []tree.SelectItem{{X: x}}, From: from, Where: where}
 					all = append(all, valueQuery{column, withoutLocks(&tree.Select{With: with, Body: core})})
 				}
