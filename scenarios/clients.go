@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"simulacrum/cluster"
+	"simulacrum/db/keys"
+	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/conn"
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/racesearch"
@@ -57,12 +59,22 @@ func (x *run) observeClients(cfg *cluster.Config) {
 	}
 	if x.observesClients() {
 		printKey := func(key string) string { return nodestate.PrintKey(x.cluster, key) }
-		x.programs = txnwatch.New(txnwatch.Config{Sim: x.sim, Fixture: x.fixture, Races: x.races, PrintKey: printKey})
+		x.programs = txnwatch.New(txnwatch.Config{Sim: x.sim, Fixture: x.fixture, Races: x.races, PrintKey: printKey, TableOf: x.tableOf})
 		if x.recordsRowLocks() {
 			x.programs.Excuses = x.ledger
 		}
 		cfg.Clients = x
 	}
+}
+
+// tableOf implements txnwatch.Config.TableOf.
+func (x *run) tableOf(gateway string, key keys.Key) *catalog.Table {
+	for _, n := range x.cluster.Nodes() {
+		if s := n.Server(); s != nil && s.SQL().Name() == gateway {
+			return s.SQL().TableOf(key)
+		}
+	}
+	return nil
 }
 
 // Connected implements conn.Observer. The follower depends on who has opened the connection.

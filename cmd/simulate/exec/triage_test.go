@@ -102,6 +102,40 @@ func TestVerdictsOnData(t *testing.T) {
 	}
 }
 
+// The rules are tested in package txnlog. These suites cover the rows of the simulated database, and the
+// further runs.
+func TestRetriesAreJudgedByEvidence(t *testing.T) {
+	soak.Slow(t)
+	const insert, lost = "INSERT INTO t (n) VALUES (1)", "-fault=cut after commit 1"
+	const hidden = "UPDATE t SET n = abs(n + 1)"
+	event := script("ignore " + insert)
+	// eventInRuns inserts once more in the given runs, which it counts from 1.
+	eventInRuns := func(runs string) string {
+		return fmt.Sprintf("%s; echo >>runs; case $(grep -c '' runs) in %s) %[1]s;; esac", event, runs)
+	}
+	for _, c := range []struct {
+		name, command string
+		flags         []string
+		code          int
+		want          string
+	}{
+		{"hidden increment", script("retry " + hidden), []string{lost}, run.ExitOK, "applied its change"},
+		{"lookup", script("do "+insert) + " || " + script("assert SELECT count(*) = 2 FROM t"), []string{"-fault=cut before commit 1"}, run.ExitSafety, "(error reached the caller)"},
+		{"first run differs", eventInRuns("2|3"), []string{lost, "-findings"}, run.ExitOK, "varies without faults"},
+		{"runs vary", eventInRuns("2|5"), []string{lost, "-findings"}, run.ExitUnknown, "seed the suite's random numbers"},
+		{"DDL without effect", script("retry CREATE TABLE IF NOT EXISTS t (); " + insert), []string{"-each-commit", "-findings"}, run.ExitSafety, "-ddl -fault"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			if slices.Contains(c.flags, "-findings") {
+				soak.Only(t)
+			}
+			dir := t.TempDir()
+			code, printed := execOnOneNode(t, dir, "cd "+run.Quote(dir)+"; "+script(createTable)+"; "+c.command, c.flags...)
+			expect(t, code, c.code, printed, c.want)
+		})
+	}
+}
+
 // The run without faults has seed 1, so these suites commit something else with seed 2, including
 // an update that finds no rows. A fault at any step with "do" would fail them.
 func TestCommitsAreFoundByName(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/admin"
 	"simulacrum/db/sql/advisory"
+	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/flow"
 	"simulacrum/db/sql/internal/gateways"
 	"simulacrum/db/sql/jobs"
@@ -271,6 +272,9 @@ func (s *Server) PrintKey(k keys.Key) (text string, ok bool) {
 	}
 	return "", false
 }
+
+// TableOf returns the newest descriptor that the server has for the table of a key, or nil.
+func (s *Server) TableOf(k keys.Key) *catalog.Table { return s.catalogs.Find(k) }
 
 // String describes the server for people.
 func (s *Server) String() string { return fmt.Sprintf("%d SQL connections", len(s.conns)) }

@@ -47,22 +47,39 @@ func (c *Counts) steps(point outside.Point) *txnlog.Steps {
 	return &c.log.Commits
 }
 
-// add counts a statement or a completed commit, as eligible or as skipped.
-func (c *Counts) add(point outside.Point, step txnlog.Step, statements []conn.Statement) {
-	step.Eligible = outside.Selects(c.filter, statements)
-	c.steps(point).Add(step)
-	switch {
-	case !step.Eligible:
+// add counts a statement or a completed commit, as eligible or as skipped. A filter excludes DDL to
+// protect migrations, so it does not exclude a commit of rows whose DDL is only incidental.
+func (c *Counts) add(point outside.Point, step txnlog.Step, r Request) {
+	step.Eligible = outside.Selects(c.filter, r.Statements)
+	if !step.Eligible && point == outside.AfterCommit {
 		withDDL := c.filter
 		withDDL.WithoutDDL = false
-		if point == outside.AfterCommit && outside.Selects(withDDL, statements) && slices.ContainsFunc(statements, writesRows) {
-			c.SkippedForDDL++
-		}
+		step.HasDDL = outside.Selects(withDDL, r.Statements) && slices.ContainsFunc(r.Statements, writesRows)
+		step.Eligible = step.HasDDL && !r.Migrates()
+	}
+	c.steps(point).Add(step)
+	switch {
+	case !step.Eligible && step.HasDDL:
+		c.SkippedForDDL++
+	case !step.Eligible:
 	case point == outside.AtStatement:
 		c.Statements++
 	default:
 		c.Commits++
 	}
+}
+
+// Migrates reports whether a transaction has DDL other than the creation of temporary tables, or of
+// objects that exist already.
+func (r Request) Migrates() bool {
+	return slices.ContainsFunc(r.Statements, func(statement conn.Statement) bool {
+		if !statement.IsDDL() {
+			return false
+		}
+		s := sqlscan.Scan(statement.Text)
+		isTemporary := s.Is(s.Index("table")-1, "temp", "temporary")
+		return !s.Is(0, "create") || !isTemporary && !r.KeptSchema
+	})
 }
 
 func writesRows(s conn.Statement) bool { return len(sqlscan.Scan(s.Text).Targets) > 0 }
@@ -79,7 +96,10 @@ func (c *Counts) Truncated() bool {
 // Named converts a fault at the N-th counted statement or commit into one that finds it by name.
 func (c *Counts) Named(f outside.FaultSpec) outside.FaultSpec {
 	if f.Point != outside.Immediately && f.Of == "" {
-		f.Of, f.N = c.steps(f.Point).Nth(f.N)
+		step, occurrence := c.steps(f.Point).Nth(f.N)
+		f.Of, f.N = step.Name, occurrence
+		// Whether DDL has an effect is not known before the commit, so only the name can select it.
+		f.Filter.WithoutDDL = f.Filter.WithoutDDL && !step.HasDDL
 	}
 	return f
 }
@@ -88,21 +108,45 @@ func (c *Counts) Named(f outside.FaultSpec) outside.FaultSpec {
 // fault had interrupted. baseline is from a run without faults.
 func (c *Counts) Retried(in *Injection, baseline *Counts) bool {
 	point := in.Fault.Point
-	next, counted := in.nextStep[c.log]
-	return counted && c.steps(point).Retried(in.step, next, point != outside.BeforeCommit, *baseline.steps(point))
+	next, counted := in.next[c.log]
+	return counted && c.steps(point).Retried(in.step, next.step, point != outside.BeforeCommit, *baseline.steps(point))
 }
 
-// Duplicate is a transaction that a program committed again after the response to its commit was lost.
+// Reaction returns what the program has sent after a fault at a commit. baseline is from a run without faults.
+func (c *Counts) Reaction(in *Injection, baseline *Counts) txnlog.Reaction {
+	next, counted := in.next[c.log]
+	if !counted || baseline.log == nil {
+		return txnlog.Reaction{}
+	}
+	return c.log.ReactionTo(in.step, next.statement, baseline.log)
+}
+
+// Duplicate is a transaction that a program committed again after a fault.
 type Duplicate struct {
 	Name string // as in outside.FaultSpec.Of
 	// Harmful is set if the second commit had the same values, and inserted further rows or
-	// incremented the same rows again.
+	// applied its change to the same rows again.
 	Harmful bool
+	// Doubt is set if the duplicate may be harmful, and says why that could not be decided.
+	Doubt string
 	// Effect describes the second commit, and Timeline lists the statements of both.
 	Effect, Timeline string
 
-	acknowledged bool // see txnlog.Duplicate
+	found *txnlog.Duplicate // a pointer, so that Duplicate stays comparable
 }
+
+// SurplusIn returns the surplus of the same commit among the duplicates against another baseline, or 0.
+func (d Duplicate) SurplusIn(others []Duplicate) int {
+	for _, other := range others {
+		if other.found.First == d.found.First {
+			return other.found.Surplus
+		}
+	}
+	return 0
+}
+
+// MayRepeat reports whether a part of the name, such as "INSERT t", may have had its effect twice.
+func (d Duplicate) MayRepeat(write string) bool { return d.found == nil || d.found.MayRepeat(write) }
 
 // CheckDuplicates is the name of the verdict on transactions that committed twice.
 const CheckDuplicates = "duplicates"
@@ -110,12 +154,16 @@ const CheckDuplicates = "duplicates"
 // Title returns the text that a verdict shows and that -accept matches.
 func (d Duplicate) Title() string { return "committed twice: " + d.Name }
 
-// Summary returns the title and the effect on one line.
+// Summary returns the title, the effect and any doubt on one line.
 func (d Duplicate) Summary() string {
-	if d.acknowledged {
-		return d.Title() + ": although the first commit was acknowledged, the second " + d.Effect
+	effect := d.Effect
+	if d.Doubt != "" {
+		effect += "; not judged, since " + d.Doubt
 	}
-	return d.Title() + ": after a lost response, the second commit " + d.Effect
+	if d.found != nil && d.found.Acknowledged {
+		return d.Title() + ": although the first commit was acknowledged, the second " + effect
+	}
+	return d.Title() + ": after a lost response, the second commit " + effect
 }
 
 // StoredDuplicates reports whether a stored run has failed CheckDuplicates. origin may be nil.
@@ -145,31 +193,16 @@ func (c *Counts) Duplicates(baseline *Counts) []Duplicate {
 
 func (c *Counts) duplicates(baseline *txnlog.Log) (all []Duplicate) {
 	for _, d := range c.log.Duplicates(baseline) {
-		effect := "wrote the same rows again"
-		switch d.Effect {
-		case 0:
-			effect = "updated or deleted other rows"
-		case txnlog.Inserted:
-			effect = "inserted further rows"
-		case txnlog.Changed:
-			effect = "changed the values of the same rows again"
-		case txnlog.Incremented:
-			effect = "applied its arithmetic to the same rows again"
-		}
-		switch {
-		case d.Doubt != "":
-			effect += "; not judged, since " + string(d.Doubt)
-		case !d.SameValues():
+		effect := d.Effect.String()
+		if !d.SameValues() {
 			effect += ", with other times or UUIDs"
-		case d.First.Copies():
-			effect += " (the input of COPY is not recorded, and may differ)"
 		}
 		first := "committed, and the response was lost"
 		if d.Acknowledged {
 			first = "committed"
 		}
 		timeline := describeCommit(d.First, first) + describeCommit(d.Second, "committed again")
-		all = append(all, Duplicate{Name: d.First.Name, Harmful: d.Harmful(), acknowledged: d.Acknowledged, Effect: effect, Timeline: timeline})
+		all = append(all, Duplicate{Name: d.First.Name, Harmful: d.Harmful, Doubt: d.Doubt, found: &d, Effect: effect, Timeline: timeline})
 	}
 	return all
 }
@@ -230,22 +263,20 @@ func (f *Faults) countPlace(place outside.HoldSpec, a race.Arrival) {
 // Counting reports whether any Counts is being updated.
 func (f *Faults) Counting() bool { return len(f.counts) > 0 }
 
-// LogCommit passes a completed commit to the search for duplicates. The caller calls acknowledge
-// when the client learns the outcome, and never if the response is lost.
-func (f *Faults) LogCommit(r Request, rows map[string]txnlog.Write) (acknowledge func()) {
-	commit := txnlog.Commit{
+// LogCommit passes a completed commit to the search for duplicates. rows is nil if they are unknown. The
+// caller calls acknowledge when the client learns the outcome, and never if the response is lost.
+func (f *Faults) LogCommit(r Request, rows map[string]txnlog.Row) (acknowledge func()) {
+	commit := &txnlog.Commit{
 		Step: f.Namer.Step(r.Statements, r.FoundRows), Client: fmt.Sprintf("c%d", r.Conn), At: time.Duration(f.now()), Rows: rows,
-		Checksum: r.Checksum, Temporary: f.temporary.receiveAllInserts(r),
 		Statements: slices.DeleteFunc(slices.Clone(r.Statements), func(s conn.Statement) bool { return s.Text == "" }),
 	}
 	counts := f.counts
-	copies := slices.Repeat([]txnlog.Commit{commit}, len(counts)) // each log changes its own
-	for i, c := range counts {
-		c.log.Committed(&copies[i])
+	for _, c := range counts {
+		c.log.Committed(commit)
 	}
 	return func() {
-		for i, c := range counts {
-			c.log.Acknowledged(&copies[i])
+		for _, c := range counts {
+			c.log.Acknowledged(commit)
 		}
 	}
 }

@@ -27,18 +27,17 @@ func TestCommitsWithDDLAndRowsAreCounted(t *testing.T) {
 	}
 }
 
-func TestTemporaryTables(t *testing.T) {
-	tables := temporaryTables{}
-	for _, s := range requestOf("CREATE TEMP TABLE IF NOT EXISTS t (); CREATE TABLE temp (); CREATE INDEX ON t (n)").Statements {
-		tables.note(0, s)
-	}
-	for sql, want := range map[string]bool{
-		"INSERT INTO t VALUES (1); UPDATE u SET n = 1":       true,
-		"INSERT INTO t VALUES (1); INSERT INTO temp TABLE t": false,
-		"SELECT pay()": false,
-	} {
-		if got := tables.receiveAllInserts(requestOf(sql)); got != want {
-			t.Errorf("%s: got %t", sql, got)
-		}
+func TestIncidentalDDLGetsFaults(t *testing.T) {
+	f := New(nil, nil, nil)
+	filter := outside.Filter{WithoutDDL: true}
+	c := f.Count(filter)
+	ensure := requestOf("CREATE TABLE IF NOT EXISTS t (); DELETE FROM t")
+	f.Reach(outside.AfterCommit, ensure)
+	ensure.KeptSchema = true
+	f.Reach(outside.AfterCommit, ensure)
+	f.Reach(outside.AfterCommit, requestOf("CREATE TEMP TABLE u (); DELETE FROM t"))
+	fault := c.Named(outside.FaultSpec{Point: outside.AfterCommit, N: 1, Filter: filter})
+	if c.Commits != 2 || fault.N != 2 || fault.Filter.WithoutDDL {
+		t.Errorf("got %d commits, and the fault %v", c.Commits, fault)
 	}
 }

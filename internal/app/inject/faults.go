@@ -27,13 +27,12 @@ type Faults struct {
 	recent  []loggedStatement // the last statementsBefore statements of all connections
 	// collecting are the injected faults whose following statements are still being logged.
 	collecting []*Injection
-	temporary  temporaryTables
 }
 
 // New returns a Faults without any. races may be nil. apply carries out the effects of a fault on
 // the database and on other connections; id is the connection that has reached it, or 0.
 func New(now func() sim.Time, races *racesearch.Search, apply func(in *Injection, id uint64)) *Faults {
-	f := &Faults{now: now, races: races, apply: apply, temporary: temporaryTables{}}
+	f := &Faults{now: now, races: races, apply: apply}
 	if races != nil {
 		races.OnPlace = f.countPlace
 	}
@@ -44,9 +43,9 @@ func New(now func() sim.Time, races *racesearch.Search, apply func(in *Injection
 type Request struct {
 	Conn       uint64
 	Statements []conn.Statement
-	FoundRows  bool   // the commit has rows to write
-	Wrote      bool   // the completed commit has changed a row; only Traffic needs it
-	Checksum   uint32 // see txnlog.Commit; only LogCommit needs it
+	FoundRows  bool // the commit has rows to write
+	Wrote      bool // the completed commit has changed a row; only Traffic needs it
+	KeptSchema bool // the DDL of the completed commit, if any, is known to have had no effect
 }
 
 // Injections returns all faults, in the order of their requests.
@@ -93,9 +92,6 @@ func (f *Faults) Heal() {
 // BeforeStatement records a statement that is about to run, and returns the error to force on it, or nil.
 func (f *Faults) BeforeStatement(id uint64, s conn.Statement) error {
 	f.log(loggedStatement{f.now(), id, s})
-	if f.Counting() {
-		f.temporary.note(id, s)
-	}
 	if !s.IsDML() {
 		return nil
 	}
@@ -108,19 +104,15 @@ func (in *Injection) counts(point outside.Point, step txnlog.Step, r Request) bo
 	return f.Point == point && (f.Of == "" || txnlog.Matches(f.Of, step.Name)) && outside.Selects(f.Filter, r.Statements)
 }
 
-// MayDuplicate reports whether a commit is about to lose its response, or may contain or undo one that has.
+// MayDuplicate reports whether a commit is about to lose its response, or may repeat or undo an earlier one.
 // LogCommit needs the rows of only these.
 func (f *Faults) MayDuplicate(r Request) bool {
 	if len(f.all) == 0 {
 		return false
 	}
 	step := f.Namer.Step(r.Statements, r.FoundRows)
-	return slices.ContainsFunc(f.all, func(in *Injection) bool {
-		if in.At > 0 {
-			return in.Fault.Point == outside.AfterCommit && (txnlog.MayContain(step, in.step) || txnlog.MayUndo(step, in.step))
-		}
-		return in.remaining == 1 && in.counts(outside.AfterCommit, step, r)
-	})
+	isDue := func(in *Injection) bool { return in.remaining == 1 && in.counts(outside.AfterCommit, step, r) }
+	return slices.ContainsFunc(f.armed, isDue) || slices.ContainsFunc(f.counts, func(c *Counts) bool { return c.log.NeedsRows(step) })
 }
 
 // waitsAt reports whether some fault waits for a point.
@@ -142,7 +134,7 @@ func (f *Faults) Reach(point outside.Point, r Request) (interrupt outside.Action
 	// A commit is reached twice, and counts when it has completed.
 	if point == outside.AtStatement || point == outside.AfterCommit {
 		for _, n := range f.counts {
-			n.add(point, step, r.Statements)
+			n.add(point, step, r)
 		}
 	}
 	var injected []*Injection
@@ -161,10 +153,10 @@ func (f *Faults) Reach(point outside.Point, r Request) (interrupt outside.Action
 			}
 			interrupt = in.Fault.Action
 		}
-		// Counts.Retried searches each log from this position on.
-		in.step, in.nextStep = step, map[*txnlog.Log]int{}
+		in.step = step
+		in.next = map[*txnlog.Log]position{}
 		for _, n := range f.counts {
-			in.nextStep[n.log] = len(*n.steps(point))
+			in.next[n.log] = position{step: len(*n.steps(point)), statement: len(n.log.Statements)}
 		}
 		f.inject(in, r)
 		injected = append(injected, in)
@@ -173,7 +165,7 @@ func (f *Faults) Reach(point outside.Point, r Request) (interrupt outside.Action
 	return interrupt
 }
 
-// inject records a fault and applies it.
+// inject records a fault, also in the logs of all Counts, and applies it.
 func (f *Faults) inject(in *Injection, r Request) {
 	in.At = f.now()
 	in.Effects = 1
@@ -182,6 +174,9 @@ func (f *Faults) inject(in *Injection, r Request) {
 		in.Statements = append(in.Statements, s.String())
 	}
 	f.collecting = append(f.collecting, in)
+	for _, c := range f.counts {
+		c.log.Interrupted()
+	}
 	f.apply(in, r.Conn)
 }
 

@@ -33,10 +33,13 @@ type Injection struct {
 	remaining     int64 // points until it is due, including its own
 	before, after []loggedStatement
 
-	seen     map[string]int64    // the points that it has counted, by name
-	step     txnlog.Step         // at which it was injected
-	nextStep map[*txnlog.Log]int // the index of the following step in each log
+	seen map[string]int64 // the points that it has counted, by name
+	step txnlog.Step      // at which it was injected
+	next map[*txnlog.Log]position
 }
+
+// position has the indexes of what follows a fault in a log: the step of its own kind, and the statement.
+type position struct{ step, statement int }
 
 // The numbers of statements that are shown before and after a fault.
 const statementsBefore, statementsAfter = 8, 6

@@ -42,9 +42,14 @@ type transaction struct {
 	statements []conn.Statement
 	writers    []*pgproxy.Statement // those that write or lock
 	skipped    []*pgproxy.Statement // those that followed an error in their query
+	ddl        []*pgproxy.Statement
 	foundRows  bool
-	ddl        bool
 	inspection *inspection // nil unless the commit is inspected
+}
+
+// keptSchema reports whether the server has skipped all DDL of the transaction.
+func (x *transaction) keptSchema() bool {
+	return !slices.ContainsFunc(x.ddl, func(s *pgproxy.Statement) bool { return !s.Existed })
 }
 
 // connect registers the connection with the session.
@@ -60,7 +65,7 @@ func (f *follower) connect() {
 func (f *follower) task(ctx context.Context) task { return task{f.session, ctx, f.wake} }
 
 func (f *follower) request() inject.Request {
-	return inject.Request{Conn: f.client.ID, Statements: f.txn.statements, FoundRows: f.txn.foundRows}
+	return inject.Request{Conn: f.client.ID, Statements: f.txn.statements, FoundRows: f.txn.foundRows, KeptSchema: f.txn.keptSchema()}
 }
 
 // record converts a statement. Of its arguments, only booleans need their type: see race.Statement.
@@ -84,7 +89,9 @@ func (f *follower) beforeStatement(ctx context.Context, statement *pgproxy.State
 	s, x, recorded := f.session, &f.txn, record(statement)
 	f.unstarted = f.unstarted[min(1, len(f.unstarted)):]
 	x.statements = append(x.statements, recorded)
-	x.ddl = x.ddl || recorded.IsDDL()
+	if recorded.IsDDL() {
+		x.ddl = append(x.ddl, statement)
+	}
 	if writes {
 		x.writers = append(x.writers, statement)
 		x.foundRows = x.foundRows || len(statement.Targets) == 0 && !statement.Locks // it reports no count
@@ -162,8 +169,8 @@ func (f *follower) beforeCommit(ctx context.Context) error {
 		in.probes, in.needsRows = probes, in.needsRows || overlaps
 	}
 	s.mu.Unlock()
-	// The locks of DDL would block the inspector. Once the server has committed, the old rows are gone.
-	if f.txn.ddl || f.isBehind() {
+	// The locks of a migration would block the inspector. Once the server has committed, the old rows are gone.
+	if f.request().Migrates() || f.isBehind() {
 		in.probes, in.needsRows = nil, false
 	}
 	if err == nil && (in.needsRows || len(s.invariants) > 0) {
@@ -191,8 +198,9 @@ func (f *follower) afterCommit() (err error) {
 		f.commitsBefore++
 		err = f.interrupt(outside.AfterCommit)
 	}
-	if in.needsRows {
-		acknowledge := s.faults.LogCommit(f.request(), f.writesOf(changes))
+	// Even without its rows, a commit may be one that the program repeats after a later fault.
+	if len(x.writers) > 0 && len(s.faults.Injections()) > 0 {
+		acknowledge := s.faults.LogCommit(f.request(), f.writtenRows(in, changes))
 		if err == nil {
 			acknowledge()
 		}
@@ -204,9 +212,12 @@ func (f *follower) afterCommit() (err error) {
 	return err
 }
 
-// writesOf returns how the transaction has written each row.
-func (f *follower) writesOf(changes []change) map[string]txnlog.Write {
-	writes := map[string]txnlog.Write{}
+// writtenRows returns the rows that the transaction has written, or nil if they were not inspected.
+func (f *follower) writtenRows(in *inspection, changes []change) map[string]txnlog.Row {
+	if !in.needsRows {
+		return nil
+	}
+	rows := map[string]txnlog.Row{}
 	for _, c := range changes {
 		write := cmp.Or(c.write, txnlog.Overwritten)
 		for _, s := range f.txn.writers {
@@ -215,12 +226,9 @@ func (f *follower) writesOf(changes []change) map[string]txnlog.Write {
 				write = max(write, byText)
 			}
 		}
-		if c.before.hash != "" {
-			write = write.Compared(c.before.hash != c.after.hash)
-		}
-		writes[c.Table+"\x00"+c.Key] = write
+		rows[c.Key] = txnlog.Row{Table: c.table, Write: write, Before: c.before.values, After: c.after.values}
 	}
-	return writes
+	return rows
 }
 
 // rollback records that the transaction has ended without effect.

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -30,8 +31,9 @@ type inspection struct {
 // change is a row that a commit has written.
 type change struct {
 	race.Row
-	write         txnlog.Write // 0 if the versions do not show it
-	before, after version      // zero if the row is absent or was not compared
+	table         *txnlog.Table // nil if the row was not compared
+	write         txnlog.Write  // 0 if the versions do not show it
+	before, after version       // zero if the row is absent or was not compared
 }
 
 // inspectBefore waits until no other commit is being inspected, and records the state before this one.
@@ -105,10 +107,26 @@ func (f *follower) inspectAfter(in *inspection) (all []change) {
 	return all
 }
 
-// changesOf compares the versions of a table's rows.
+// decodeValues implements txnlog.Table.Decode for version.values.
+func decodeValues(_, stored string) (texts []string) {
+	if err := json.Unmarshal([]byte(stored), &texts); err != nil {
+		return nil
+	}
+	return texts
+}
+
+// changesOf returns the rows of a table whose versions differ.
 func changesOf(t table, before, after map[string]version) (all []change) {
+	logged := &txnlog.Table{ID: t.oid, Name: t.name, Decode: decodeValues}
+	logged.Existing = func(yield func(key, stored string) bool) {
+		for key, v := range before {
+			if !yield(t.oid+key, v.values) {
+				return
+			}
+		}
+	}
 	add := func(key string, write txnlog.Write) {
-		all = append(all, change{Row: race.Row{Table: t.name, Key: t.oid + key}, write: write, before: before[key], after: after[key]})
+		all = append(all, change{Row: race.Row{Table: t.name, Key: t.oid + key}, table: logged, write: write, before: before[key], after: after[key]})
 	}
 	// Of a large table, a row may also enter or leave the part that is compared.
 	complete := len(before) < maxRows && len(after) < maxRows
@@ -131,8 +149,12 @@ func changesOf(t table, before, after map[string]version) (all []change) {
 	}
 	// Without a key, an update moves its row, so all updates count as those of one row.
 	if t.key == "" && deleted > 0 && len(all) > deleted {
+		moved := all
 		all = nil
 		add("", txnlog.Overwritten)
+		if len(moved) == 2 { // otherwise the old and new versions cannot be paired
+			all[0].before, all[0].after = moved[0].before, moved[1].after
+		}
 	}
 	return all
 }

@@ -29,6 +29,8 @@ const (
 	lockTimeout = "200ms"
 	// maxRows limits the rows of a table whose versions are compared. The newest come first.
 	maxRows = 10_000
+	// maxValueBytes is the size above which only a digest of a value is fetched.
+	maxValueBytes = 1000
 	// maxTables limits the tables whose rows are compared around one commit.
 	maxTables = 200
 )
@@ -138,6 +140,7 @@ type table struct {
 	oid, qualified string
 	name           string // of a partition: that of its root, which statements use
 	key            string // the columns of the primary key, or ""
+	columns        string // the others, each cast to text
 }
 
 // writtenTables returns the tables that a server process has locked for writing, or all if pid is 0.
@@ -145,22 +148,30 @@ func (in *inspector) writtenTables(database string, pid uint32) (all []table, er
 	rows, err := in.query(database, fmt.Sprintf(`SELECT c.oid, c.oid::regclass,
 			(SELECT relname FROM pg_class WHERE oid = coalesce(pg_partition_root(c.oid), c.oid)),
 			(SELECT string_agg(quote_ident(attname), ', ') FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY (indkey)
-				WHERE indrelid = c.oid AND indisprimary)
+				WHERE indrelid = c.oid AND indisprimary),
+			(SELECT string_agg(quote_ident(attname) || '::text', ', ' ORDER BY attnum) FROM pg_attribute
+				WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped
+				AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND attnum = ANY (indkey)))
 		FROM pg_class c WHERE relkind = 'r' AND relpersistence <> 't' AND c.oid >= 16384 AND (%d = 0 OR c.oid IN (
 			SELECT relation FROM pg_locks WHERE pid = %[1]d AND mode IN ('RowExclusiveLock', 'AccessExclusiveLock')))`, pid))
 	for _, row := range rows {
-		all = append(all, table{string(row[0]), string(row[1]), string(row[2]), string(row[3])})
+		all = append(all, table{string(row[0]), string(row[1]), string(row[2]), string(row[3]), string(row[4])})
 	}
 	return all, err
 }
 
 // version identifies the last write of a row, and the values that it left.
-type version struct{ xmin, hash string }
+type version struct {
+	xmin   string
+	values string // a JSON array with the texts of table.columns
+}
 
 // versions returns the version of each of a table's newest rows, by primary key or else by position.
 func (in *inspector) versions(database string, t table) (map[string]version, error) {
-	rows, err := in.query(database, fmt.Sprintf("SELECT ROW(%s), xmin, hashtext(ROW(t.*)::text) FROM ONLY %s t ORDER BY age(xmin), ctid LIMIT %d",
-		cmp.Or(t.key, "ctid"), t.qualified, maxRows))
+	rows, err := in.query(database, fmt.Sprintf(`SELECT k, x, to_json(ARRAY(
+			SELECT CASE WHEN octet_length(v) > %d THEN hashtext(v)::text ELSE quote_nullable(v) END FROM unnest(texts) v))
+		FROM (SELECT ROW(%s)::text, xmin, ARRAY[%s]::text[] FROM ONLY %s ORDER BY age(xmin), ctid LIMIT %d) newest (k, x, texts)`,
+		maxValueBytes, cmp.Or(t.key, "ctid"), t.columns, t.qualified, maxRows))
 	versions := make(map[string]version, len(rows))
 	for _, row := range rows {
 		versions[string(row[0])] = version{string(row[1]), string(row[2])}

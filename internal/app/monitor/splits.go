@@ -24,14 +24,17 @@ func (f *follower) needsSplit(all []*pgproxy.Statement) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f.commitsBefore = s.commits
-	// After a lost response, the rows of a commit are compared to find out whether it is a duplicate.
+	// After a fault, the rows of a commit are compared to find out whether it is a duplicate.
 	lostResponse := slices.ContainsFunc(s.faults.Injections(), func(in *inject.Injection) bool {
 		return in.At > 0 && in.Fault.Point == outside.AfterCommit
+	})
+	mayDuplicate := lostResponse || slices.ContainsFunc(commits, func(commit []conn.Statement) bool {
+		return s.faults.MayDuplicate(inject.Request{Statements: commit})
 	})
 	// An invariant must see the state of each commit, before the server continues.
 	commitsEarly := slices.ContainsFunc(all[:len(all)-1], func(s *pgproxy.Statement) bool { return s.Kind == sqlscan.Commit })
 	hidesState := len(s.invariants) > 0 && (others > 0 || commitsEarly)
-	if s.holds || lostResponse || hidesState {
+	if s.holds || mayDuplicate || hidesState {
 		return true
 	}
 	return slices.ContainsFunc(s.faults.Armed(), func(fault outside.FaultSpec) bool {

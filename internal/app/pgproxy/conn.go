@@ -224,7 +224,10 @@ func (c *Conn) awaitReady() byte {
 	return statusIdle
 }
 
-// awaitResult relays messages up to the end of a statement.
+// existsCodes are the SQLSTATEs of the notices that a schema, a relation or another object exists already.
+var existsCodes = []string{"42P06", "42P07", "42710"}
+
+// awaitResult relays messages up to the end of a statement, and records its result.
 func (c *Conn) awaitResult(s *Statement) {
 	for c.ok() {
 		m := c.receive()
@@ -241,6 +244,11 @@ func (c *Conn) awaitResult(s *Statement) {
 			var row pgproto3.DataRow
 			if c.keeps(s, m) && row.Decode(m.body()) == nil {
 				s.Rows = append(s.Rows, row.Values)
+			}
+		case 'N':
+			var notice pgproto3.NoticeResponse
+			if notice.Decode(m.body()) == nil && slices.Contains(existsCodes, notice.Code) {
+				s.Existed = true
 			}
 		case 'G':
 			c.copyIn(s)

@@ -83,6 +83,8 @@ type Statement struct {
 
 	Tag  string // of CommandComplete
 	Code string // the SQLSTATE of an error
+	// Existed is set if the server has skipped a CREATE with IF NOT EXISTS.
+	Existed bool
 	// Rows and CopyData are kept with Config.KeepData. Partial is set if some are missing.
 	Rows     [][][]byte
 	CopyData []byte

@@ -8,8 +8,8 @@ import (
 
 func TestPartlyAcceptedDuplicate(t *testing.T) {
 	d := inject.Duplicate{Name: "INSERT log; INSERT payments #123456"}
-	for pattern, want := range map[string]bool{"twice: INSERT log": true, "twice": false, "INSERT log; INSERT payments": false} {
-		if got := (&Config{Accept: []string{pattern}}).acceptsOnlyPartOf(d); got != want {
+	for pattern, want := range map[string]bool{"twice: INSERT log": false, "twice": true, "INSERT log; INSERT payments": true, "other": false} {
+		if got := (&Config{Accept: []string{pattern}}).acceptsDuplicate(d); got != want {
 			t.Errorf("%q: got %v", pattern, got)
 		}
 	}

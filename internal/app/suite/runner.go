@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/racesearch"
 	"simulacrum/internal/app/upstream"
 	"simulacrum/internal/process"
@@ -48,6 +49,11 @@ type suiteRunner struct {
 	gate     runGate
 
 	known *failures // of the run without faults
+	// baselines has the results of repeatedBaselines.
+	baselines struct {
+		sync.Mutex
+		counts []*inject.Counts
+	}
 	// observed maps the faults of each finished run to its evidence.
 	observed sync.Map
 	// repeatFlags has the flags that inject the faults of a failed run again, by seed.
@@ -232,9 +238,14 @@ func (r *suiteRunner) replaceHint() string {
 	return "use"
 }
 
-// faultFlags returns -fault flags, without the filter that the other flags imply.
+// faultFlags returns -fault flags, without the filter that the other flags imply. It adds -ddl if a
+// fault is at a commit with incidental DDL.
 func (r *suiteRunner) faultFlags(faults []outside.FaultSpec) string {
 	var flags []string
+	needsDDL := func(f outside.FaultSpec) bool { return f.Of != "" && !f.Filter.WithoutDDL }
+	if r.Filter.WithoutDDL && slices.ContainsFunc(faults, needsDDL) {
+		flags = append(flags, "-ddl")
+	}
 	for _, f := range faults {
 		if (outside.FaultSpec{Filter: f.Filter}).String() == (outside.FaultSpec{Filter: r.Filter}).String() {
 			f.Filter = outside.Filter{}

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/race"
 	"simulacrum/internal/app/racesearch"
+	"simulacrum/internal/app/txnlog"
 	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
@@ -29,6 +29,7 @@ type evidence struct {
 	abandoned bool                // the program did not repeat something that was interrupted
 	shortened bool                // the suite ran fewer statements or commits than without faults
 	quoted    bool                // the output quotes an injected serialization failure
+	reaction  txnlog.Reaction     // to the last fault that hid the outcome of a commit
 
 	tests []string      // that failed, as far as the output names them
 	delay time.Duration // the longest hold
@@ -54,16 +55,11 @@ type diagnosis struct {
 	reason string
 }
 
-// failsAfterRollback is the reason for a finding that a correct program can get too, as rollbackLimit says.
-const (
-	failsAfterRollback = "the command fails only if the interrupted commit was rolled back"
-	rollbackLimit      = "not tested: whether the data is wrong after the rollback. A program that looks up the outcome of its commit, and then returns the error, fails in the same way"
-)
-
 // diagnose classifies a failed command whose run passed all other checks.
 //
 // A client sees the same error whether a commit is interrupted before or after it takes effect. If
-// the command fails in only one of the two cases, the data has made it fail, and not the error.
+// the command fails in only one of the two cases, the data has made it fail, and not the error. The
+// exception is a program that looks up the outcome, and returns the error only after a rollback.
 func diagnose(e evidence, rerun rerunFunc) (diagnosis, error) {
 	confirm := func(reason string) (diagnosis, error) {
 		again, err := rerun(repeatFolder, e.faults)
@@ -82,7 +78,7 @@ func diagnose(e evidence, rerun rerunFunc) (diagnosis, error) {
 	}
 	if i := slices.IndexFunc(e.faults, isAmbiguous); i >= 0 {
 		control, err := rerun(controlFolder, oppositeOutcomes(e.faults))
-		switch {
+		switch lookup := txnlog.CompareReactions(e.reaction, control.reaction); {
 		case err != nil:
 			return diagnosis{}, err
 		case control.violated && !e.retried:
@@ -95,8 +91,12 @@ func diagnose(e evidence, rerun rerunFunc) (diagnosis, error) {
 			return confirm("the command passes if the interrupted commits have the opposite outcomes")
 		case e.faults[i].Point == outside.AfterCommit:
 			return confirm("the command fails only if the interrupted commit took effect")
+		case e.retried || lookup == txnlog.NoLookup:
+			return confirm("the command fails only if the interrupted commit was rolled back")
+		case lookup == txnlog.LookupThenError:
+			return diagnosis{run.ClassError, "the program looked up the outcome of its commit, and did not retry"}, nil
 		default:
-			return confirm(failsAfterRollback)
+			return diagnosis{run.ClassUnexplained, "the program looked up its rolled-back commit; the output shows whether it then returned the error"}, nil
 		}
 	}
 	switch {
@@ -149,6 +149,9 @@ func (r *suiteRunner) evidenceOf(s *session) (evidence, error) {
 	}
 	retries := 0
 	for _, in := range s.injected() {
+		if isAmbiguous(in.Fault) {
+			e.reaction = s.counts.Reaction(in, &r.counts)
+		}
 		switch {
 		case !isAmbiguous(in.Fault) && in.Fault.Action != outside.SerializationFailure: // it may interrupt any request, or none
 		case s.counts.Retried(in, &r.counts):
@@ -173,7 +176,9 @@ func (r *suiteRunner) evidenceOf(s *session) (evidence, error) {
 
 // triage classifies a run with faults, warns of its omissions, and returns the evidence on it.
 func (r *suiteRunner) triage(s *session) (evidence, error) {
-	r.judgeDuplicates(s)
+	if err := r.judgeDuplicates(s); err != nil {
+		return evidence{}, err
+	}
 	e, err := r.evidenceOf(s)
 	if err != nil {
 		return e, err
@@ -195,7 +200,7 @@ func (r *suiteRunner) omissions(s *session, e evidence) (warnings []string) {
 	return warnings
 }
 
-// assignClass sets the class of a run that has failed, and adjusts its verdicts to that class.
+// assignClass sets the class of a run that has not passed, and adjusts its verdicts to that class.
 func (r *suiteRunner) assignClass(s *session, e evidence) error {
 	rerun := func(folder string, faults []outside.FaultSpec) (evidence, error) { return r.rerun(s, folder, faults) }
 	delayed, err := hangsFromDelay(e, rerun)
@@ -215,6 +220,9 @@ func (r *suiteRunner) assignClass(s *session, e evidence) error {
 		return nil
 	}
 	if !e.failed {
+		if i := slices.IndexFunc(s.Verdicts, func(v checker.Verdict) bool { return v.Check == checkDuplicates }); i >= 0 {
+			s.triage = &run.Triage{Class: run.ClassUnexplained, Group: s.Verdicts[i].Summary}
+		}
 		return nil
 	}
 	d, err := diagnose(e, rerun)
@@ -223,9 +231,6 @@ func (r *suiteRunner) assignClass(s *session, e evidence) error {
 	}
 	s.triage = &run.Triage{Class: d.class, Group: d.reason + lastPlace(e.faults)}
 	v := &s.Verdicts[0]
-	if d.reason == failsAfterRollback {
-		s.Caveats = append(s.Caveats, rollbackLimit)
-	}
 	if d.class == run.ClassError {
 		d.reason = "an injected error reached the caller"
 	}
@@ -258,42 +263,10 @@ func (r *suiteRunner) rerun(failed *session, folder string, faults []outside.Fau
 	if err != nil {
 		return evidence{}, err
 	}
-	r.judgeDuplicates(s)
+	if err := r.judgeDuplicates(s); err != nil {
+		return evidence{}, err
+	}
 	return r.evidenceOf(s)
-}
-
-// judgeDuplicates reports the transactions that committed twice. Without -findings they fail no run
-// that otherwise passes, since a program may be designed to tolerate them.
-func (r *suiteRunner) judgeDuplicates(s *session) {
-	if s.counts.Truncated() {
-		s.Caveats = append(s.Caveats, "the suite is too long to find all retries and duplicate commits: run it in parts")
-	}
-	v := checker.Verdict{Check: checkDuplicates, Valid: checker.Violation}
-	for _, d := range s.counts.Duplicates(&r.counts) {
-		name, text := d.Title(), d.Summary()
-		switch {
-		case r.accepts(name):
-			if d.Harmful && r.acceptsOnlyPartOf(d) {
-				s.Caveats = append(s.Caveats, "accepted, although the pattern names only some of its writes: "+text)
-			}
-		case !d.Harmful:
-			s.Caveats = append(s.Caveats, "possibly "+text)
-		case !r.Findings && checker.Worst(s.Verdicts...) != checker.Violation:
-			if r.test == nil {
-				text += "; -findings fails on this"
-			}
-			s.Caveats = append(s.Caveats, text)
-		default:
-			if v.Summary == "" {
-				v.Summary = name
-				s.Caveats = append(s.Caveats, "not tested: whether the suite's commits vary by themselves. A duplicate is a commit that one run without faults made less often")
-			}
-			v.Details = append(v.Details, fmt.Sprintf("%s\n%s\nif this is harmless, %s\n", text, output.Indent(d.Timeline), r.acceptHint(name)))
-		}
-	}
-	if v.Details != nil {
-		s.Verdicts = slices.Insert(s.Verdicts, 1, v)
-	}
 }
 
 // findingGroup describes a violation without what varies between runs.
@@ -328,12 +301,4 @@ func lastPlace(faults []outside.FaultSpec) string {
 		return ": " + f.String()
 	}
 	return ": " + f.Of
-}
-
-// acceptsOnlyPartOf reports whether -accept matches one write of a duplicate, but would not match another.
-func (c *Config) acceptsOnlyPartOf(d inject.Duplicate) bool {
-	writes := strings.Split(d.Name, "; ")
-	all := len(writes)
-	others := slices.DeleteFunc(writes, func(write string) bool { return c.accepts(inject.Duplicate{Name: write}.Title()) })
-	return 0 < len(others) && len(others) < all
 }

@@ -5,7 +5,8 @@
 // transactions the program retried, and which it applied twice after a lost response.
 //
 // The package only observes. It cannot see the program's intent: an equal transaction counts as a
-// retry only if the run without faults does not account for it.
+// retry only if the run without faults does not account for it. Whether a retry was harmful follows
+// from the old and new values of the rows that both commits wrote.
 //
 // A name lists the first four kinds of writes, or the queries if there are no writes. Printed names
 // end with a digest such as #82608f, which distinguishes different statements on the same tables,

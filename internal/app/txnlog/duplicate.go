@@ -1,7 +1,6 @@
 package txnlog
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -14,165 +13,180 @@ type Commit struct {
 	Client     string
 	At         time.Duration
 	Statements []conn.Statement
-	Rows       map[string]Write // by primary key
-	// Checksum covers the values of the rows without their keys. It is 0 if they are unknown.
-	Checksum uint32
-	// Temporary is set if its statements insert only into temporary tables.
-	Temporary bool
-
-	repeat *Duplicate // the best candidate so far
+	Rows       map[string]Row // by table and primary key; nil if they are unknown
 }
 
-// Write is how a transaction changed a row.
-type Write uint8
-
-// The writes. If a transaction writes a row several times, the greatest applies.
-const (
-	Overwritten Write = iota + 1
-	Changed           // overwritten with another value
-	Incremented
-	Inserted
-	Deleted
-)
-
-// WriteOf returns how a statement has changed a row that it did not delete. absent is set if
-// the row is known to be new.
-func (n *Namer) WriteOf(sql string, absent bool) Write {
-	switch s := n.shape(sql); {
-	case absent || s.inserts && !s.updates:
-		return Inserted
-	case s.increments:
-		return Incremented
-	}
-	return Overwritten
-}
-
-// Compared returns a write after its row was compared with the previous value. The text of a statement
-// cannot show whether it is idempotent, as when it adds 0 for a request that it has seen.
-func (w Write) Compared(differs bool) Write {
-	switch {
-	case w >= Inserted:
-		return w
-	case differs:
-		return max(w, Changed)
-	}
-	return Overwritten
+// suspect is a commit that the program may repeat: its response is outstanding, or a fault has followed it.
+type suspect struct {
+	*Commit
+	acknowledged bool
+	later        map[string]Write // how later commits have written its rows
+	resumed      bool             // a later commit has updated one of its rows
+	repeat       *Duplicate       // the best candidate so far
+	settled      bool             // an exactly equal commit has followed, so further ones are not its retry
 }
 
 // Duplicate is a commit and a later commit of the same transaction.
 type Duplicate struct {
 	First, Second *Commit
-	// Effect is what the second commit added: Inserted, Incremented, Changed, or only Overwritten.
-	Effect Write
-	// Acknowledged is set if the client received the first response, and repeated that step anyway.
+	Effect        Effect
+	Tables        []string // on which the second commit had a further effect
+	// Acknowledged is set if the client received the first response, and repeated that step after a fault.
 	Acknowledged bool
-	// Doubt is why the second commit may be no retry, or "".
-	Doubt Doubt
+	// Surplus is how much more often the transaction has committed than in the run without faults.
+	Surplus int
+	// Harmful is set if the data has the effect of one transaction twice.
+	Harmful bool
+	// Doubt is set if the data may be wrong, and says why a correct program can do the same.
+	Doubt string
+
+	extended bool // the second commit has further statements
 }
 
-// SameValues reports whether the commits agree even in their times and UUIDs.
-func (d *Duplicate) SameValues() bool { return d.First.exact == d.Second.exact }
+// SameValues reports whether the repeated statements agree even in their times and UUIDs.
+func (d *Duplicate) SameValues() bool { return d.extended || d.First.exact == d.Second.exact }
 
-// Harmful reports whether a lost response has put the effect of one transaction into the data twice.
-// A row that merely changed may have a new time, and an acknowledged step may be repeated on purpose.
-// A duplicate with a Doubt is not known to be harmful.
-func (d *Duplicate) Harmful() bool {
-	return d.SameValues() && d.Effect >= Incremented && !d.Acknowledged && d.Doubt == ""
-}
-
-// Committed compares a commit with those whose responses are outstanding, and adds it to them.
-// Each of those keeps its most certain duplicate.
+// Committed compares a commit with the suspects, and adds it to them until it is acknowledged.
 func (l *Log) Committed(c *Commit) {
-	for _, first := range l.unacknowledged {
-		if first.similar != c.similar {
-			first.forgetDeleted(c)
-		}
-		if d := l.compare(first, c); d.rank() > first.repeat.rank() {
-			first.repeat = d
+	for _, s := range l.recent {
+		s.noteLaterWrites(c)
+	}
+	for _, s := range l.suspects {
+		s.noteLaterWrites(c)
+		if !s.settled {
+			s.consider(l.compare(s, c))
 		}
 	}
-	l.unacknowledged = append(l.unacknowledged, c)
-	l.noteRepeatedStep(c)
+	l.suspects = append(l.suspects, &suspect{Commit: c, later: map[string]Write{}})
 }
 
-// forgetDeleted records which of the commit's rows a later one has deleted, as a program may do before it retries.
-func (c *Commit) forgetDeleted(later *Commit) {
-	for key, w := range later.Rows {
-		if w == Deleted && c.Rows[key] == Inserted {
-			c.Rows[key] = Deleted
-		}
-	}
-}
-
-const (
-	// maxRecent is the most commits that a retry of a whole request is expected to go back.
-	maxRecent = 16
-	// maxRepeatedSteps bounds the candidates, since the fixtures of a suite repeat too.
-	maxRepeatedSteps = 256
-)
-
-// noteRepeatedStep records a commit that certainly inserts the rows of a recent, acknowledged one again.
-func (l *Log) noteRepeatedStep(c *Commit) {
-	isEqual := func(d *Duplicate) bool { return d.First.exact == c.exact }
-	for _, first := range l.recent {
-		first.forgetDeleted(c)
-		if first.exact != c.exact {
-			continue
-		}
-		d := l.compare(first, c)
-		repeats := d != nil && d.Effect == Inserted && d.Doubt == ""
-		if repeats && len(l.repeatedSteps) < maxRepeatedSteps && !slices.ContainsFunc(l.repeatedSteps, isEqual) {
-			l.repeatedSteps = append(l.repeatedSteps, &Duplicate{First: first, Second: c, Effect: Inserted, Acknowledged: true})
+// noteLaterWrites records which of the suspect's rows a later commit has written.
+func (s *suspect) noteLaterWrites(c *Commit) {
+	for key, row := range c.Rows { //determinism:ok the result does not depend on the order
+		if _, written := s.Rows[key]; written {
+			s.later[key] = max(s.later[key], row.Write)
+			s.resumed = s.resumed || row.Write < Inserted
 		}
 	}
 }
+
+// consider keeps the more severe of the suspect's candidate and d, which may be nil.
+func (s *suspect) consider(d *Duplicate) {
+	if d == nil {
+		return
+	}
+	s.settled = d.First.exact == d.Second.exact
+	// Lesser effects may be those of the further statements, or of a step that is meant to be repeated.
+	needsRepetition := d.extended || d.Acknowledged
+	if d.Effect == NoEffect || needsRepetition && d.Effect < RepeatedChange {
+		return
+	}
+	isCertain := s.settled && d.Effect >= RepeatedChange
+	if s.repeat == nil || isCertain || d.Effect > s.repeat.Effect {
+		s.repeat = d
+	}
+}
+
+// maxRecent is the most commits that a retry of a whole request is expected to go back.
+const maxRecent = 16
 
 // Acknowledged records that the client has learned of a commit.
 func (l *Log) Acknowledged(c *Commit) {
-	l.unacknowledged = slices.DeleteFunc(l.unacknowledged, func(other *Commit) bool { return other == c })
-	l.recent = append(l.recent[max(0, len(l.recent)+1-maxRecent):], c)
+	i := slices.IndexFunc(l.suspects, func(s *suspect) bool { return s.Commit == c })
+	s := &suspect{Commit: c, acknowledged: true, later: l.suspects[i].later}
+	l.suspects = slices.Delete(l.suspects, i, i+1)
+	l.recent = slices.DeleteFunc(l.recent, func(older *suspect) bool { return older.exact == c.exact })
+	l.recent = append(l.recent[max(0, len(l.recent)+1-maxRecent):], s)
 }
 
-// repeatedEffect returns what the second of two equal transactions has added to the first, or 0 if
-// it added nothing. otherRows is set if it updated or deleted rows that the first did not write.
-func repeatedEffect(first, second map[string]Write) (effect Write, otherRows bool) {
-	var firstInserted, replaces bool
-	for _, w := range slices.Sorted(maps.Values(first)) {
-		firstInserted = firstInserted || w == Inserted
-	}
-	for _, key := range slices.Sorted(maps.Keys(second)) {
-		switch earlier, w := first[key], second[key]; {
-		case earlier == 0 && w == Inserted && firstInserted:
-			effect = max(effect, Inserted)
-		case earlier == 0:
-			otherRows = otherRows || w != Inserted
-		case w == Deleted:
-			replaces = true
-		case w == Incremented, w == Changed:
-			effect = max(effect, w)
-		default:
-			effect = max(effect, Overwritten)
-		}
-	}
-	if replaces {
-		effect = Overwritten
-	}
-	return effect, otherRows
+// Interrupted records a fault. The program may now start its request again, and repeat recent commits.
+func (l *Log) Interrupted() {
+	l.faults++
+	l.suspects = append(l.suspects, l.recent...)
+	l.recent = nil
 }
 
-// Duplicates returns the transactions that committed again after a lost response, unless a run
-// without faults accounts for that. It adds the repeated inserts that such a run makes only once.
-func (l *Log) Duplicates(baseline *Log) (all []*Duplicate) {
-	for _, c := range l.unacknowledged {
-		if d := l.unexpected(c.repeat, baseline.Commits); d != nil {
-			all = append(all, d)
+// NeedsRows reports whether a commit may repeat or undo a suspect, so that Committed needs its rows.
+func (l *Log) NeedsRows(step Step) bool {
+	return slices.ContainsFunc(l.suspects, func(s *suspect) bool {
+		if s.acknowledged {
+			return !s.settled && s.exact == step.exact
 		}
-	}
-	for _, d := range l.repeatedSteps {
-		isEqual := func(s Step) bool { return s.exact == d.First.exact }
-		if i := slices.IndexFunc(baseline.Commits, isEqual); i >= 0 && !slices.ContainsFunc(baseline.Commits[i+1:], isEqual) {
+		return mayContain(step, s.Step) || mayUndo(step, s.Step)
+	})
+}
+
+// Duplicates returns the transactions that committed again after a fault, unless a run without faults
+// accounts for that.
+func (l *Log) Duplicates(baseline *Log) (all []Duplicate) {
+	for _, s := range l.suspects {
+		// If the fault has hit an equal commit, the surplus is the retry of that one.
+		isLostTwin := func(other *suspect) bool { return !other.acknowledged && other.similar == s.similar }
+		if s.repeat == nil || s.acknowledged && slices.ContainsFunc(l.suspects, isLostTwin) {
+			continue
+		}
+		if d, found := l.judge(s, baseline.Commits); found {
 			all = append(all, d)
 		}
 	}
 	return all
+}
+
+// judge decides whether the candidate of a suspect is a duplicate, and whether it is harmful.
+func (l *Log) judge(s *suspect, baseline Steps) (d Duplicate, found bool) {
+	d = *s.repeat
+	d.Surplus = l.surplusOf(&d, baseline)
+	switch {
+	case d.Surplus <= 0 && d.Acknowledged:
+		return d, false
+	case d.Surplus <= 0:
+		// The totals prove nothing if the suite has skipped a later test with the same transaction.
+		stoppedEarly := len(l.Commits) < len(baseline)
+		repeatsSooner := l.Commits.immediateRepeats(s.Step) > baseline.immediateRepeats(s.Step)
+		d.Doubt = "the suite skipped commits, and the run without faults also repeats this one, although later"
+		return d, d.Effect >= RepeatedChange && stoppedEarly && repeatsSooner
+	case d.Acknowledged && (d.Surplus > l.faults || !d.SameValues()):
+		return d, false // it is periodic, and a fault has made the run longer
+	case !d.SameValues(), d.Effect <= OtherInserts:
+	case d.Effect == OtherRows && s.resumed: // a queue has handed out the first job again
+	case d.Effect == OtherRows:
+		d.Doubt = "that loses a job of a queue, but is harmless for a cleanup"
+	case d.Effect == OtherChange:
+		d.Doubt = "the new values may be random"
+	case d.Effect == UnknownEffect:
+		d.Doubt = "its rows could not be compared on this server"
+	case d.Acknowledged && d.Effect == RepeatedChange:
+		d.Doubt = "it may count the attempts"
+	case d.Acknowledged && baseline.count(func(other Step) bool { return other.exact == s.exact }) > 1:
+		d.Doubt = "it may be a periodic write"
+	default:
+		d.Harmful = true
+	}
+	return d, true
+}
+
+// surplusOf returns how much more often the transaction of a duplicate has committed than in the baseline.
+func (l *Log) surplusOf(d *Duplicate, baseline Steps) int {
+	if d.extended { // its further statements may have random values
+		return l.Commits.countNamed(d.Second.Name) - baseline.countNamed(d.Second.Name)
+	}
+	return l.Commits.surplus(d.First.Step, baseline, func(s Step) uint64 {
+		switch {
+		case d.Effect == OtherRows && s.foundRows != d.First.foundRows:
+			return 0 // the number of empty polls depends on timing
+		case d.SameValues():
+			return s.exact
+		}
+		return s.similar
+	})
+}
+
+// immediateRepeats returns how often a step directly follows itself.
+func (all Steps) immediateRepeats(s Step) (n int) {
+	for i := 1; i < len(all); i++ {
+		if all[i-1].exact == s.exact && all[i].exact == s.exact {
+			n++
+		}
+	}
+	return n
 }

@@ -17,6 +17,11 @@ const MaxSteps = 1_000_000
 type Step struct {
 	Name     string
 	Eligible bool // for faults
+	// HasDDL is set if the filter would select the step but for its DDL. If that DDL has left the
+	// schema as it was, the step is eligible nevertheless.
+	HasDDL bool
+
+	foundRows bool
 	// exact is a digest of the statements and values. similar omits times and UUIDs, which a program
 	// may regenerate for each attempt.
 	exact, similar uint64
@@ -45,7 +50,7 @@ func (n *Namer) Step(statements []conn.Statement, foundRows bool) Step {
 		slices.Sort(texts)
 		return digest(name[strings.LastIndexByte(name, '#'):] + strings.Join(texts, "\x01"))
 	}
-	return Step{Name: n.name(statements, foundRows), exact: unordered(exact), similar: unordered(similar)}
+	return Step{Name: n.name(statements, foundRows), foundRows: foundRows, exact: unordered(exact), similar: unordered(similar)}
 }
 
 // valuesOf returns the literals and the arguments of a statement.
@@ -92,19 +97,35 @@ func (all *Steps) Add(s Step) {
 	}
 }
 
-// Nth returns the name of the n-th eligible step, and its position among the eligible steps of that
-// name. Both count from 1. Without such a step it returns "" and n.
-func (all Steps) Nth(n int64) (name string, occurrence int64) {
+// Nth returns the n-th eligible step, and its position among the steps that a fault with its name
+// counts. Both count from 1. Without such a step it returns a zero Step and n.
+func (all Steps) Nth(n int64) (step Step, occurrence int64) {
 	seen, left := map[string]int64{}, n
 	for _, s := range all {
-		if s.Eligible {
+		if s.Eligible || s.HasDDL {
 			seen[s.Name]++
-			if left--; left == 0 {
-				return s.Name, seen[s.Name]
+		}
+		if s.Eligible {
+			left--
+			if left == 0 {
+				return s, seen[s.Name]
 			}
 		}
 	}
-	return "", n
+	return Step{}, n
+}
+
+func (all Steps) count(selects func(Step) bool) (n int) {
+	for _, s := range all {
+		if selects(s) {
+			n++
+		}
+	}
+	return n
+}
+
+func (all Steps) countNamed(name string) int {
+	return all.count(func(s Step) bool { return s.Name == name })
 }
 
 // Retried reports whether an interrupted step was repeated at index next or later, and the run has
@@ -119,12 +140,8 @@ func (all Steps) Retried(s Step, next int, logged bool, baseline Steps) bool {
 
 // surplus returns how much more often a step occurs than in the baseline. If the baseline lacks its
 // values, they are probably random, and the most frequent values of that name stand in for them.
-func (all Steps) surplus(s Step, baseline Steps, key func(Step) uint64) (n int) {
-	for _, other := range all {
-		if key(other) == key(s) {
-			n++
-		}
-	}
+func (all Steps) surplus(s Step, baseline Steps, key func(Step) uint64) int {
+	n := all.count(func(other Step) bool { return key(other) == key(s) })
 	counts, most := map[uint64]int{}, 1
 	for _, other := range baseline {
 		if other.Name == s.Name {
@@ -142,8 +159,8 @@ func (all Steps) surplus(s Step, baseline Steps, key func(Step) uint64) (n int) 
 type Log struct {
 	Statements, Commits Steps
 
-	namer          Namer
-	unacknowledged []*Commit
-	recent         []*Commit // the last acknowledged ones
-	repeatedSteps  []*Duplicate
+	namer    Namer
+	suspects []*suspect
+	recent   []*suspect // the last acknowledged commits, which the next fault makes suspects
+	faults   int
 }

@@ -148,40 +148,18 @@ func (s *shape) visit(node tree.Node) {
 	}
 }
 
-// isIncrement reports whether an assignment is arithmetic on the old value of its column, or appends to it.
+// isIncrement reports whether an assignment is arithmetic on the old value of its column. It covers
+// what the values of rows cannot show, such as a repeated multiplication.
 func isIncrement(a *tree.Assignment) (found bool) {
-	tree.Walk(accumulation(a.X), func(node tree.Node) {
+	if b, ok := a.X.(*tree.Binary); !ok || !slices.Contains([]string{"+", "-", "*", "/"}, b.Op) {
+		return false
+	}
+	tree.Walk(a.X, func(node tree.Node) {
 		if c, ok := node.(*tree.ColumnRef); ok && c.Parts[0] != "excluded" {
 			found = found || slices.Contains(a.Columns, c.Parts[len(c.Parts)-1])
 		}
 	})
 	return found
-}
-
-// accumulation returns the arithmetic or the append whose result an expression stores, or nil. It
-// omits ||, which is idempotent for JSON objects.
-func accumulation(x tree.Expr) tree.Expr {
-	switch n := x.(type) {
-	case *tree.Binary:
-		if slices.Contains([]string{"+", "-", "*", "/"}, n.Op) {
-			return x
-		}
-	case *tree.Cast:
-		return accumulation(n.X)
-	case *tree.Func:
-		switch name := n.Name[len(n.Name)-1]; {
-		case name == "jsonb_set" && len(n.Args) >= 3:
-			return accumulation(n.Args[2])
-		case len(n.Args) == 0:
-		case name == "to_jsonb", name == "round", name == "coalesce":
-			return accumulation(n.Args[0])
-		case name == "array_append", name == "array_cat", name == "concat":
-			if _, isColumn := n.Args[0].(*tree.ColumnRef); isColumn {
-				return n.Args[0]
-			}
-		}
-	}
-	return nil
 }
 
 // firstSource returns the first table of a query, or else its first function, or else "".
@@ -239,21 +217,31 @@ func (n *Namer) Name(statements []conn.Statement, foundRows bool) string {
 	return *cached
 }
 
-// MayUndo reports whether a commit deletes from a table into which an earlier one has inserted.
-func MayUndo(later, earlier Step) bool {
+// mayUndo reports whether a commit deletes from a table into which an earlier one has inserted.
+func mayUndo(later, earlier Step) bool {
 	return slices.ContainsFunc(actions(later), func(action string) bool {
 		table, deletes := strings.CutPrefix(action, "DELETE ")
 		return deletes && slices.Contains(actions(earlier), "INSERT "+table)
 	})
 }
 
-// MayContain reports whether a commit has all the kinds of writes of an earlier one.
-func MayContain(later, earlier Step) bool { return containsAll(actions(later), actions(earlier)) }
+// mayContain reports whether a commit has all the kinds of writes of an earlier one.
+func mayContain(later, earlier Step) bool { return containsAll(actions(later), actions(earlier)) }
 
 // actions returns the parts of a step's name, such as "INSERT t".
 func actions(s Step) []string {
 	list, _, _ := strings.Cut(s.Name, " #")
 	return strings.Split(list, "; ")
+}
+
+// tables returns the tables in a step's name.
+func (s Step) tables() (all []string) {
+	for _, action := range actions(s) {
+		if _, table, found := strings.Cut(action, " "); found {
+			all = append(all, table)
+		}
+	}
+	return all
 }
 
 func containsAll[T comparable](all, some []T) bool {

@@ -123,7 +123,7 @@ func (c *visitor) InterruptCommit(done bool, statements []conn.Statement) (cut b
 }
 
 func (c *visitor) commitOf(statements []conn.Statement) inject.Request {
-	return inject.Request{Conn: c.id, Statements: statements, FoundRows: c.follower.FoundRows(), Wrote: c.follower.Wrote()}
+	return inject.Request{Conn: c.id, Statements: statements, FoundRows: c.follower.FoundRows(), Wrote: c.follower.Wrote(), KeptSchema: c.follower.KeptSchema()}
 }
 
 // Count starts counting the statements and commits that pass a filter. It does not affect the run.
@@ -138,9 +138,7 @@ func (c *visitor) Counted() bool { return c.owner.faults.Counting() }
 // LogCommit implements txnwatch.ExternalClient. It passes the commit to the search for duplicates.
 func (c *visitor) LogCommit(x *txnwatch.Txn, statements []conn.Statement, lost bool) {
 	faults := c.owner.faults
-	commit := c.commitOf(statements)
-	commit.Checksum = x.Checksum()
-	acknowledge := faults.LogCommit(commit, x.WrittenRows(&faults.Namer))
+	acknowledge := faults.LogCommit(c.commitOf(statements), x.WrittenRows(&faults.Namer))
 	if !lost {
 		x.OnAnswer(acknowledge)
 	}

@@ -11,6 +11,7 @@ import (
 	"simulacrum/checker/observed"
 	"simulacrum/cluster/fixture"
 	"simulacrum/db/keys"
+	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/store"
@@ -26,6 +27,8 @@ type Config struct {
 	Fixture  *fixture.Fixture        // the initial rows; may be nil
 	Races    *racesearch.Search      // may be nil
 	PrintKey func(key string) string // for the verdict
+	// TableOf returns the descriptor that a gateway has for the table of a key, or nil.
+	TableOf func(gateway string, key keys.Key) *catalog.Table
 	// Excuses, if not nil, receives all requests for locks, and a claim for each that is refused.
 	Excuses *excuse.Ledger
 }
@@ -42,8 +45,7 @@ type Recorder struct {
 	window historyWindow
 	over   bool // see Stop
 
-	checksums      map[string]uint32 // by row; see Txn.WrittenRows
-	primaryIndexes map[string]bool   // by prefix; see isRowKey
+	primaryIndexes map[string]bool // by prefix; see isRowKey
 	// Upgraded is set once a transaction was upgraded, and Weak once one ran below SERIALIZABLE.
 	Upgraded, Weak bool
 	Restarts       int // transactions that ended with a serialization failure
@@ -108,6 +110,7 @@ func (p *Recorder) end(x *Txn) {
 		x.writes(x.sent, 0)
 	}
 	x.sent, x.own, x.seqs, x.held, x.writers = nil, nil, nil, nil, nil
+	x.readValues = nil
 	if x.TS.IsZero() && !x.committing {
 		x.Failed, x.Reads, x.Writes = true, nil, nil
 		if x.restarting && x.conn.inBlock {

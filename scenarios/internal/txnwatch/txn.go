@@ -1,8 +1,6 @@
 package txnwatch
 
 import (
-	"hash/crc32"
-	"maps"
 	"slices"
 	"sort"
 
@@ -11,30 +9,25 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
-	"simulacrum/internal/app/txnlog"
 )
 
 // Txn is a transaction that is observed. It implements kv.TxnObserver.
 type Txn struct {
 	observed.Txn
-	recorder     *Recorder
-	call, answer uint64 // events
-	sent         *kv.BatchRequest
-	seqs         []int32         // of Writes
-	own          map[string]bool // keys that it has written; nil while Writes ascend, as in a bulk load
-	committing   bool
-	conn         *Follower
-	held         []heldRead
-	restarting   bool     // its last error was a serialization failure
-	writers      []writer // one for each of Writes, if the transaction is counted
-	foundRows    bool     // hasRows, just before the commit
-	onAnswer     []func()
-}
-
-// writer is the statement of a write, and a checksum of the value.
-type writer struct {
-	statement string
-	checksum  uint32
+	recorder      *Recorder
+	call, answer  uint64 // events
+	sent          *kv.BatchRequest
+	seqs          []int32         // of Writes
+	own           map[string]bool // keys that it has written; nil while Writes ascend, as in a bulk load
+	committing    bool
+	conn          *Follower
+	held          []heldRead
+	restarting    bool        // its last error was a serialization failure
+	writers       []writer    // one for each of Writes, if the transaction is counted
+	readValues    []readValue // likewise only if it is counted
+	changedSchema bool        // it has written a descriptor
+	foundRows     bool        // hasRows, just before the commit
+	onAnswer      []func()
 }
 
 // answered records that the client has received the outcome.
@@ -51,6 +44,7 @@ func (x *Txn) answered() {
 func (x *Txn) forget() {
 	x.Reads, x.Writes, x.seqs, x.writers, x.own, x.committing = nil, nil, nil, nil, nil, false
 	x.held, x.restarting = nil, true
+	x.readValues = nil
 	if x.conn.tracked() {
 		x.conn.races.Restart()
 	}
@@ -135,6 +129,7 @@ func (x *Txn) recordBatch(ba *kv.BatchRequest, br *kv.BatchResponse, last int32)
 		}
 		if r.Method().Intents() {
 			last++
+			x.changedSchema = x.changedSchema || descriptors.ContainsKey(r.Span().Key)
 		}
 		if put, ok := r.(*kv.ConditionalPutRequest); ok && !put.ExpectedExists && !put.Key.Less(firstKey) {
 			// The key is new, so interning it would save nothing.
@@ -173,21 +168,28 @@ func (x *Txn) undo(txn *kv.Txn) {
 }
 
 // read records what a request has read of users' tables, except the transaction's own writes.
+// A counted transaction also keeps the values, for WrittenRows.
 func (x *Txn) read(ba *kv.BatchRequest, q kv.Request, r kv.Response) {
 	if q.Span().Key.Less(firstKey) || ba.WaitPolicy > kv.WaitSkip {
 		return
 	}
 	out := observed.Read{After: int32(len(x.Writes)), Some: ba.WaitPolicy == kv.WaitSkip}
 	name := x.recorder.name
-	row := func(k keys.Key, absent bool, wall int64, logical int32) {
-		if !x.hasWritten(k) {
-			out.Rows = append(out.Rows, observed.Row{Key: name(k), Absent: absent, TS: history.Timestamp{Wall: wall, Logical: logical}})
+	counted := x.counted()
+	row := func(k keys.Key, value []byte, absent bool, wall int64, logical int32) {
+		if x.hasWritten(k) {
+			return
+		}
+		key := name(k)
+		out.Rows = append(out.Rows, observed.Row{Key: key, Absent: absent, TS: history.Timestamp{Wall: wall, Logical: logical}})
+		if counted && len(x.readValues) < maxReadValues {
+			x.readValues = append(x.readValues, readValue{key, value})
 		}
 	}
 	switch r := r.(type) {
 	case *kv.GetResponse:
 		if r.Exists || !out.Some {
-			row(q.Span().Key, !r.Exists, r.Timestamp.Wall, r.Timestamp.Logical)
+			row(q.Span().Key, r.Value, !r.Exists, r.Timestamp.Wall, r.Timestamp.Logical)
 		}
 	case *kv.ScanResponse, *kv.ReverseScanResponse:
 		span := kv.Covered(q, r)
@@ -201,7 +203,7 @@ func (x *Txn) read(ba *kv.BatchRequest, q kv.Request, r kv.Response) {
 			name = func(k keys.Key) string { return string(k) }
 		}
 		for i := range rows {
-			row(rows[i].Key, false, rows[i].Timestamp.Wall, rows[i].Timestamp.Logical)
+			row(rows[i].Key, rows[i].Value, false, rows[i].Timestamp.Wall, rows[i].Timestamp.Logical)
 		}
 		out.Key = x.recorder.name(span.Key)
 		x.Reads = append(x.Reads, out)
@@ -255,21 +257,10 @@ func (x *Txn) wrote(w observed.Write, q kv.Request, seq int32) (first bool) {
 	x.Writes = append(x.Writes, w)
 	x.seqs = append(x.seqs, seq)
 	if x.counted() {
-		x.writers = append(x.writers, writer{x.conn.statement.text, checksumOf(q)})
+		x.writers = append(x.writers, writer{x.conn.statement.text, valueOf(q)})
 	}
 	x.recorder.size++
 	return first
-}
-
-// checksumOf returns a checksum of the value that a request writes, or 0 if that is unknown.
-func checksumOf(q kv.Request) uint32 {
-	switch q := q.(type) {
-	case *kv.PutRequest:
-		return crc32.ChecksumIEEE(q.Value)
-	case *kv.ConditionalPutRequest:
-		return crc32.ChecksumIEEE(q.Value)
-	}
-	return 0
 }
 
 // hasWritten reports whether the transaction has written a key.
@@ -295,54 +286,6 @@ func (x *Txn) hasRows() bool {
 		exists := slices.ContainsFunc(r.Rows, func(row observed.Row) bool { return !row.Absent })
 		return exists && (x.Level == observed.Serializable || r.Lock == observed.RowLocked)
 	})
-}
-
-// Checksum returns a checksum of the values of the written rows, whatever their keys and order.
-func (x *Txn) Checksum() (sum uint32) {
-	for i, w := range x.Writes {
-		if !w.Undone && !w.Delete && x.recorder.isRowKey(keys.Key(w.Key)) {
-			sum += x.writers[i].checksum
-		}
-	}
-	return sum
-}
-
-// maxChecksums bounds the rows whose last values a Recorder remembers. A retry follows its first attempt closely.
-const maxChecksums = 100_000
-
-// WrittenRows returns how the transaction has changed each row, by primary key. It must be called
-// once for each commit, because it compares the values with those of earlier calls.
-func (x *Txn) WrittenRows(namer *txnlog.Namer) map[string]txnlog.Write {
-	absent, rows := map[string]bool{}, map[string]txnlog.Write{}
-	for _, read := range x.Reads {
-		for _, row := range read.Rows {
-			if row.Absent {
-				absent[row.Key] = true
-			}
-		}
-	}
-	checksums := map[string]uint32{}
-	for i, w := range x.Writes {
-		switch {
-		case w.Undone || !x.recorder.isRowKey(keys.Key(w.Key)):
-		case w.Delete:
-			rows[w.Key] = txnlog.Deleted
-		default:
-			rows[w.Key] = max(rows[w.Key], namer.WriteOf(x.writers[i].statement, absent[w.Key]))
-			checksums[w.Key] = x.writers[i].checksum
-		}
-	}
-	p := x.recorder
-	if p.checksums == nil || len(p.checksums) > maxChecksums {
-		p.checksums = map[string]uint32{}
-	}
-	for _, key := range slices.Sorted(maps.Keys(rows)) {
-		if before := p.checksums[key]; before != 0 {
-			rows[key] = rows[key].Compared(before != checksums[key])
-		}
-		p.checksums[key] = checksums[key]
-	}
-	return rows
 }
 
 // counted reports whether the transaction is that of an external client whose commits are counted.
