@@ -94,8 +94,8 @@ func (p *programEvidence) ofUpgrades(drawsFaults bool) run.Evidence {
 	return e
 }
 
-// Conclude judges the processes that still run, records the evidence of the programs, and returns the
-// caveats of the run. Package simtest calls it before Verdicts.
+// Conclude judges the processes that still run, records the evidence and doubts of the programs, and
+// returns the caveats of the run. Package simtest calls it before Verdicts.
 func (m *monitor) Conclude(o *harness.Outcome) []string {
 	for _, machine := range sortedKeys(m.incarnations) {
 		if in := m.incarnations[machine]; in.ending != nil {
@@ -106,6 +106,9 @@ func (m *monitor) Conclude(o *harness.Outcome) []string {
 		p, title := m.programs[name], cmp.Or(name, "program")
 		if len(p.spec.Ports) > 0 && len(o.Scenario.Places().Clients) == 0 {
 			o.Record(spec.Obligation{Kind: "start", Name: title}, p.ofStart())
+			if !p.listened {
+				m.addDoubt(run.Doubt{Name: title + " never listened", Text: p.ofStart().Text})
+			}
 		}
 		if len(p.spec.Upgrades) > 0 {
 			o.Record(spec.Obligation{Kind: "upgrades", Name: title}, p.ofUpgrades(len(o.Scenario.Faults.Families) > 0))

@@ -61,6 +61,7 @@ func TestExcusesAndGaps(t *testing.T) {
 		{"early exit", clientless(tool("defect", "exit")), run.ExitOK, "early exit a server exited by itself"},
 		{"slow shutdown", clientless(slow, "at T+1s stop n1 for 1s"), run.ExitOK, "unfinished shutdown"},
 		{"never ready", clientless(hangs), run.ExitOK, "not tested: start"},
+		{"never listens", clientless(tool("defect", "none")), run.ExitOK, "{program never listened"},
 		{"listens", clientless(tool("fail")), run.ExitOK, "carried out 1 of"},
 		{"no upgrade", clientless(upgrades), run.ExitOK, "not tested: upgrades"},
 		{"upgrade", clientless(upgrades, "at T+1s upgrade n1 for 100ms"), run.ExitOK, "carried out 3 of"},

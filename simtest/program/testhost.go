@@ -54,9 +54,16 @@ func (h *testHost) Has(name string) bool {
 	return false
 }
 
-// wouldProvide reports whether go test is known to give a test what it lacked at a limit.
-func (h *testHost) wouldProvide(l guest.Limit) bool {
-	return l.Kind == guest.LimitHostFile || l.Kind == guest.LimitSubprocess && h.hasProgram(l.Detail)
+// wouldProvide reports whether go test is known to provide what a test has just lacked. A mere search
+// for a program does not count, since code that searches expects machines without it.
+func (h *testHost) wouldProvide(l guest.Limit, c *guest.Control) bool {
+	if l.Kind != guest.LimitSubprocess {
+		return l.Kind == guest.LimitHostFile
+	}
+	startsProgram := slices.ContainsFunc(c.Stack(), func(frame string) bool {
+		return strings.HasPrefix(frame, "os/exec.Command ") || strings.HasPrefix(frame, "syscall.StartProcess ")
+	})
+	return startsProgram && h.hasProgram(l.Detail)
 }
 
 // hasProgram reports whether the test could start a program on the host. If not, the simulator's

@@ -134,7 +134,7 @@ func (ts *Tests) node(t env.Task, e env.Env, seed uint64, flags []string, r *Tes
 		Args: args, Testing: observer.observe, Ending: observer.ending, TestClue: skips.addClue, Sources: &sources,
 		Limit: func(l guest.Limit) {
 			limits.reached(l)
-			if host.wouldProvide(l) {
+			if host.wouldProvide(l, &monitorOf(e).incarnations[e.Name()].control) {
 				limits.withhold(l)
 			}
 		},

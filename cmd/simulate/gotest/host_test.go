@@ -23,7 +23,7 @@ func (b binary) testHost(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.expect(t, "-run HostCommand|HostSelf|HostGlob", run.ExitUnknown, `Command: it passed without a subprocess.*Self: it passed.*Glob: it passed without a file`)
-	b.expect(t, "-run HostAbsent|HostExecutable", run.ExitOK, `ok`)
+	b.expect(t, "-env PROBE=1 -run HostSkips|HostAbsent|HostExecutable", run.ExitOK, `ok`)
 	b.expect(t, "-run HostOutside|HostTimes", run.ExitUnknown, `Outside needs a file outside.*Times needs the modification times`)
 	b.expect(t, "-run HostBug", run.ExitSafety, `--- FAIL: TestHostBug`)
 }

@@ -10,10 +10,19 @@ import (
 // The tests in this file run in a module that testHost writes.
 
 func TestHostCommand(*testing.T) { exec.Command("go").Run() }
-func TestHostSelf(*testing.T)    { exec.Command(os.Args[0], "-h").Run() }
+func TestHostSelf(*testing.T)    { exec.Command("/"+os.Args[0], "-h").Run() }
 func TestHostGlob(*testing.T)    { filepath.Glob("../fixtures/*") }
 
+func init() {
+	if os.Getenv("PROBE") != "" {
+		exec.Command("go").Run()
+	}
+}
+
+func TestHostSkips(t *testing.T) { t.Skip(exec.Command("go").Run()) }
+
 func TestHostAbsent(*testing.T) {
+	exec.LookPath("go")
 	exec.Command("no-such-helper").Run()
 	os.Stat("../no-such-file")
 	os.Remove("old")
