@@ -29,6 +29,9 @@ func (r *Record) DecodeRows(changes []*RowChange) error {
 	changes = slices.SortedStableFunc(slices.Values(changes), func(a, b *RowChange) int { return a.Commit.Compare(b.Commit) })
 	s, d := newStore(r), descriptors{tables: map[uint64]*catalog.Table{}, replaced: map[uint64]bool{}}
 	for _, commit := range r.commits() {
+		if len(changes) == 0 {
+			break
+		}
 		s.apply(commit)
 		if err := d.apply(commit); err != nil {
 			return err

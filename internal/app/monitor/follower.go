@@ -96,6 +96,7 @@ func (f *follower) beforeStatement(ctx context.Context, statement *pgproxy.State
 		x.writers = append(x.writers, statement)
 		x.foundRows = x.foundRows || len(statement.Targets) == 0 && !statement.Locks // it reports no count
 	}
+	hidden, usesAdvisoryLocks := f.hiddenTables(statement)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var err error
@@ -110,8 +111,8 @@ func (f *follower) beforeStatement(ctx context.Context, statement *pgproxy.State
 	} else if err := s.races.BeforeStatement(f.task(ctx), f.races.Connection, recorded, conn.SessionInfo{InBlock: statement.InBlock}); err != nil {
 		return err
 	}
-	tracked := f.races.Run()
-	if tracked != nil && s.holds {
+	tracked := f.races.Run(hidden...)
+	if tracked != nil && s.holds && !usesAdvisoryLocks { // see inspector.evaluate
 		s.inspector.sources.Store(tracked, source{statement, f.client.Login, f.searchPath})
 	}
 	return nil
@@ -177,6 +178,9 @@ func (f *follower) beforeCommit(ctx context.Context) error {
 		f.txn.inspection = in
 		f.inspectBefore(in)
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f.races.SendCommit()
 	return err
 }
 

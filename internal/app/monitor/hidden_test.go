@@ -39,7 +39,7 @@ func TestInnerCommitIsUnknown(t *testing.T) {
 		CREATE TRIGGER copies AFTER INSERT ON source FOR EACH ROW EXECUTE FUNCTION f();
 		CREATE PROCEDURE put(x int) LANGUAGE plpgsql AS 'BEGIN UPDATE t SET n = x; COMMIT; END'`)
 	do := func(body string) string { return "DO $$ BEGIN " + body + "; END $$" }
-	for sql, want := range map[string]checker.Validity{
+	for sql, want := range map[string]checker.Valid{
 		do("UPDATE t SET n = -1; COMMIT; UPDATE t SET n = 1"):                       checker.Unknown,
 		do("CALL put(-1); CALL put(1)"):                                             checker.Unknown,
 		do("INSERT INTO source VALUES (-1); COMMIT; INSERT INTO source VALUES (1)"): checker.Unknown,

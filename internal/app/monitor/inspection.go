@@ -25,7 +25,7 @@ type inspection struct {
 
 	tables   []table
 	versions []map[string]version // of each table
-	results  []string             // of each probe
+	results  []probeResult        // of each probe
 }
 
 // change is a row that a commit has written.
@@ -64,8 +64,8 @@ func (f *follower) inspectBefore(in *inspection) {
 	for _, p := range in.probes {
 		// A result that changes by itself, as with now(), says nothing about the commit.
 		result := s.inspector.evaluate(p)
-		if result != s.inspector.evaluate(p) {
-			result = ""
+		if result.digest != s.inspector.evaluate(p).digest {
+			result = probeResult{}
 		}
 		in.results = append(in.results, result)
 	}
@@ -83,14 +83,22 @@ func (f *follower) checkInspection(in *inspection, err error) {
 func (f *follower) inspectAfter(in *inspection) (all []change) {
 	inspector := f.session.inspector
 	for i, p := range in.probes {
-		after := inspector.evaluate(p)
-		p.Answered = after != "" && in.results[i] != ""
-		p.Changed = p.Answered && after != in.results[i]
+		before, after := in.results[i], inspector.evaluate(p)
+		p.Answered = before.digest != "" && after.digest != ""
+		p.Changed = p.Answered && before.digest != after.digest
+		if p.Changed && !before.isLarge() && !after.isLarge() {
+			p.Before, p.After = before.rows, after.rows
+		}
 	}
 	for i := 0; in.needsRows && i < len(in.tables); i++ {
 		after, err := inspector.versions(f.client.Login.Database, in.tables[i])
 		f.checkInspection(in, err)
-		all = append(all, changesOf(in.tables[i], in.versions[i], after)...)
+		for _, c := range changesOf(in.tables[i], in.versions[i], after) {
+			if f.session.holds {
+				c.Values = &race.RowChange{Before: in.tables[i].valuesOf(c.before), After: in.tables[i].valuesOf(c.after)}
+			}
+			all = append(all, c)
+		}
 	}
 	if in.needsRows {
 		return all
@@ -115,6 +123,22 @@ func decodeValues(_, stored string) (texts []string) {
 	return texts
 }
 
+// valuesOf returns the text of each column outside the primary key, or nil if the row is absent.
+func (t table) valuesOf(v version) map[string]string {
+	names, texts := decodeValues("", t.names), decodeValues("", v.values)
+	if v.xmin == "" || len(names) != len(texts) {
+		return nil
+	}
+	values := map[string]string{}
+	for i, text := range texts {
+		if literal := sqlscan.Scan(text); literal.IsString(0) {
+			text = literal.Tokens[0].Text
+		}
+		values[names[i]] = text
+	}
+	return values
+}
+
 // changesOf returns the rows of a table whose versions differ.
 func changesOf(t table, before, after map[string]version) (all []change) {
 	logged := &txnlog.Table{ID: t.oid, Name: t.name, Decode: decodeValues}
@@ -126,7 +150,7 @@ func changesOf(t table, before, after map[string]version) (all []change) {
 		}
 	}
 	add := func(key string, write txnlog.Write) {
-		all = append(all, change{Row: race.Row{Table: t.name, Key: t.oid + key}, table: logged, write: write, before: before[key], after: after[key]})
+		all = append(all, change{Row: race.Row{Table: t.name, Key: t.oid + key, Unkeyed: t.key == ""}, table: logged, write: write, before: before[key], after: after[key]})
 	}
 	// Of a large table, a row may also enter or leave the part that is compared.
 	complete := len(before) < maxRows && len(after) < maxRows

@@ -141,6 +141,7 @@ type table struct {
 	name           string // of a partition: that of its root, which statements use
 	key            string // the columns of the primary key, or ""
 	columns        string // the others, each cast to text
+	names          string // of those others, as a JSON array
 }
 
 // writtenTables returns the tables that a server process has locked for writing, or all if pid is 0.
@@ -149,13 +150,15 @@ func (in *inspector) writtenTables(database string, pid uint32) (all []table, er
 			(SELECT relname FROM pg_class WHERE oid = coalesce(pg_partition_root(c.oid), c.oid)),
 			(SELECT string_agg(quote_ident(attname), ', ') FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY (indkey)
 				WHERE indrelid = c.oid AND indisprimary),
-			(SELECT string_agg(quote_ident(attname) || '::text', ', ' ORDER BY attnum) FROM pg_attribute
-				WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped
-				AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND attnum = ANY (indkey)))
-		FROM pg_class c WHERE relkind = 'r' AND relpersistence <> 't' AND c.oid >= 16384 AND (%d = 0 OR c.oid IN (
+			others.texts, others.names
+		FROM pg_class c, LATERAL (
+			SELECT string_agg(quote_ident(attname) || '::text', ', ' ORDER BY attnum), json_agg(attname ORDER BY attnum) FROM pg_attribute
+			WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped
+			AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND attnum = ANY (indkey))) others (texts, names)
+		WHERE relkind = 'r' AND relpersistence <> 't' AND c.oid >= 16384 AND (%d = 0 OR c.oid IN (
 			SELECT relation FROM pg_locks WHERE pid = %[1]d AND mode IN ('RowExclusiveLock', 'AccessExclusiveLock')))`, pid))
 	for _, row := range rows {
-		all = append(all, table{string(row[0]), string(row[1]), string(row[2]), string(row[3]), string(row[4])})
+		all = append(all, table{string(row[0]), string(row[1]), string(row[2]), string(row[3]), string(row[4]), string(row[5])})
 	}
 	return all, err
 }
@@ -179,16 +182,27 @@ func (in *inspector) versions(database string, t table) (map[string]version, err
 	return versions, err
 }
 
-// evaluate returns a digest of a probe's rows, whatever their order. It returns "" if the query fails,
+// probeResult is the result of a probe's query.
+type probeResult struct {
+	digest string     // of all rows, whatever their order; "" if the query was not evaluated
+	rows   [][]string // incomplete if isLarge
+}
+
+func (r probeResult) isLarge() bool { return len(r.rows) > maxProbeRows }
+
+// maxProbeRows limits the memory of a result, which is kept until the end of the run.
+const maxProbeRows = 100
+
+// evaluate runs a probe's query. It returns the zero result if the query fails,
 // or would take an advisory lock: a worker of the suite that tried that lock meanwhile would skip its job.
-func (in *inspector) evaluate(p *race.Probe) string {
+func (in *inspector) evaluate(p *race.Probe) probeResult {
 	stored, ok := in.sources.Load(p.Read)
-	if !ok || p.Query == "" {
-		return ""
+	if !ok || p.Query == "" || p.Skipped {
+		return probeResult{}
 	}
 	s, query := stored.(source), sqlscan.Scan(p.Query)
 	if query.UsesAdvisoryLocks() {
-		return ""
+		return probeResult{}
 	}
 	// The server cannot infer the type of a parameter that the derived query omits.
 	oids := make([]uint32, len(s.Params))
@@ -199,6 +213,7 @@ func (in *inspector) evaluate(p *race.Probe) string {
 		}
 	}
 	var sum uint64
+	var rows [][]string
 	err := in.read(s.login, func(ctx context.Context, c *pgconn.PgConn) error {
 		if err := c.Exec(ctx, s.searchPath).Close(); err != nil {
 			return err
@@ -207,12 +222,27 @@ func (in *inspector) evaluate(p *race.Probe) string {
 		for reader.NextRow() {
 			digest := sha256.Sum256([]byte(invariant.FormatRow(reader.Values())))
 			sum += binary.BigEndian.Uint64(digest[:])
+			if len(rows) <= maxProbeRows {
+				rows = append(rows, textsOf(reader))
+			}
 		}
 		_, err := reader.Close()
 		return err
 	})
 	if err != nil {
-		return ""
+		return probeResult{}
 	}
-	return fmt.Sprint(sum)
+	return probeResult{fmt.Sprint(sum), rows}
+}
+
+// textsOf returns the values of the current row as a cast to text would, so that they compare with versions.
+func textsOf(reader *pgconn.ResultReader) (texts []string) {
+	for i, value := range reader.Values() {
+		text := pgproxy.Text(value, 0, pgtype.TextFormatCode)
+		if value != nil && reader.FieldDescriptions()[i].DataTypeOID == pgtype.BoolOID {
+			text = strconv.FormatBool(text == "t")
+		}
+		texts = append(texts, text)
+	}
+	return texts
 }

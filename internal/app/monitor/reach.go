@@ -93,6 +93,9 @@ func (f *follower) hiddenTables(s *pgproxy.Statement) (tables []string, advisory
 	}
 	r := f.references()
 	var code []string
+	if s.Is(0, "execute") { // its text does not name the tables of its query
+		code = slices.Clone(s.Tables)
+	}
 	for _, name := range slices.Concat(s.Tables, s.Calls) {
 		code = append(code, r.code[strings.ToLower(name)]...)
 	}

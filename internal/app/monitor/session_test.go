@@ -47,7 +47,7 @@ func TestProbesTakeNoAdvisoryLocks(t *testing.T) {
 	in := newInspector(nil)
 	p := &race.Probe{Query: "SELECT id FROM jobs WHERE pg_try_advisory_lock(id)", Read: new(race.Statement)}
 	in.sources.Store(p.Read, source{Statement: new(pgproxy.Statement)})
-	if got := in.evaluate(p); got != "" {
+	if got := in.evaluate(p).digest; got != "" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -156,7 +156,7 @@ func candidates(victim *Txn, earlier []*Txn) (all []*race) {
 	return all
 }
 
-// missedWrites returns the steps that read a key of writer below its commit.
+// missedWrites returns the steps that read a key of writer without a lock, before its commit.
 func missedWrites(steps []*step, writer *Txn) (all []*missedWrite) {
 	for _, s := range steps {
 		// Only the client can carry what a statement has read into a later transaction.
@@ -167,7 +167,10 @@ func missedWrites(steps []*step, writer *Txn) (all []*missedWrite) {
 			continue // it rechecked the row, or SKIP LOCKED asked for an incomplete result
 		}
 		for _, r := range s.reads() {
-			if w, ts := writer.writesIn(r.Key, r.End), s.snapshot(&r); len(w) > 0 && r.Lock == observed.Unlocked && !ts.IsZero() {
+			w, ts := writer.writesIn(r.Key, r.End), s.snapshot(&r)
+			duringCommit := !writer.sent.IsZero() && ts.Compare(writer.sent) > 0 // see maySee
+			onSnapshot := r.Lock == observed.Unlocked && !ts.IsZero()
+			if len(w) > 0 && onSnapshot && !duringCommit {
 				all = append(all, &missedWrite{read: s, write: w[0].by, snapshot: ts})
 				break
 			}

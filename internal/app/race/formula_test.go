@@ -3,6 +3,7 @@ package race
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"simulacrum/db/sql/conn"
 )
@@ -42,5 +43,27 @@ func TestOriginOf(t *testing.T) {
 		if got := originOf(overlapping, serial); got != c.want {
 			t.Errorf("%s: got %d, want %d", c.name, got, c.want)
 		}
+	}
+}
+
+// A statement that waits for a lock can end before the proxy has recorded the commit that released it.
+func TestReloadDuringCommitIsNoLostUpdate(t *testing.T) {
+	tracker := NewTracker(func() time.Duration { return time.Second })
+	first, second := Remote{tracker.Connect("a")}, Remote{tracker.Connect("b")}
+	run := func(r Remote, sql string) *Statement {
+		r.StartStatement(conn.Statement{Text: sql}, conn.SessionInfo{InBlock: true})
+		defer r.Done()
+		return r.Run()
+	}
+	rows := []Row{{Table: "t"}}
+	read := run(first, "SELECT n FROM t")
+	run(second, "UPDATE t SET n = 6")
+	second.SendCommit()
+	run(first, "SELECT n FROM t FOR UPDATE")
+	second.Commit(rows, []*Probe{{Read: read, Answer: Answer{Answered: true, Changed: true}}})
+	run(first, "UPDATE t SET n = 7")
+	first.Commit(rows, nil)
+	if patterns, _ := tracker.Find(AnswerFromProbes, func([]*RowChange) {}); len(patterns) > 0 {
+		t.Errorf("got %s", patterns[0].Name)
 	}
 }

@@ -148,7 +148,9 @@ func (s *Statement) probes() []*Probe {
 // Row identifies a row that a transaction has written.
 type Row struct {
 	Table, Key string
-	Values     *RowChange // only Before and After are used; nil if they are unknown
+	// Unkeyed is set if the table has no primary key, so that Key may stand for several rows.
+	Unkeyed bool
+	Values  *RowChange // only Before and After are used; nil if they are unknown
 }
 
 // Commit ends the transaction. It returns the timestamp by which Find refers to the commit.
@@ -164,12 +166,15 @@ func (r Remote) Commit(rows []Row, probes []*Probe) history.Timestamp {
 	for _, row := range rows {
 		key := row.Table + "\x00" + row.Key
 		if v := row.Values; v != nil {
-			x.changes[key] = &RowChange{Key: key, Commit: ts, Table: row.Table, Before: v.Before, After: v.After}
+			x.changes[key] = &RowChange{Key: key, Commit: ts, Table: row.Table, Before: v.Before, After: v.After, unkeyed: row.Unkeyed}
+		} else {
+			x.uninspected = true
 		}
 		writers := x.writersOf(row)
 		// If a row has new values although no statement updates its table, it was deleted and inserted.
 		updates := func(s *step) bool { return len(s.assignments().all) > 0 }
-		replaced := row.Values != nil && row.Values.isUpdate() && !slices.ContainsFunc(writers, updates)
+		remains := !row.Unkeyed && row.Values != nil && row.Values.isUpdate()
+		replaced := remains && !slices.ContainsFunc(writers, updates)
 		for _, s := range writers {
 			writes[s] = append(writes[s], observed.Write{Key: key, Delete: replaced && s.shape.deletes})
 		}

@@ -38,13 +38,14 @@ type Statement struct {
 // Txn is a transaction, with the statement that caused each read and write.
 type Txn struct {
 	*observed.Txn
-	steps    []*step
-	previous *Txn              // on the same connection
-	remote   bool              // see Remote
-	sent     history.Timestamp // see Remote.SendCommit
-	ended    time.Duration
-	written  []writtenKey          // sorted by key; set at the commit
-	changes  map[string]*RowChange // by key; see rowHistory.change
+	steps       []*step
+	previous    *Txn              // on the same connection
+	remote      bool              // see Remote
+	uninspected bool              // of a Remote: only the tables of its rows are known
+	sent        history.Timestamp // see Remote.SendCommit
+	ended       time.Duration
+	written     []writtenKey          // sorted by key; set at the commit
+	changes     map[string]*RowChange // by key; see rowHistory.change
 }
 
 // step is a statement within a transaction.

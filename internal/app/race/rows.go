@@ -18,6 +18,8 @@ type RowChange struct {
 	Table string
 	// Before and After have the text of each column. They are nil where the row is absent.
 	Before, After map[string]string
+
+	unkeyed bool // see Row.Unkeyed
 }
 
 func (c *RowChange) isUpdate() bool { return c.Before != nil && c.After != nil }

@@ -196,9 +196,10 @@ func (s *shape) classify(root tree.Statement, scanned *sqlscan.Statement) {
 	case *tree.Call, *tree.Do:
 		s.writes = true
 	default:
-		// DDL needs only its tables. A real server also runs statements that the parser rejects.
+		// DDL needs only its tables. A real server also runs statements that the parser rejects or
+		// skips, and does not show the query behind EXECUTE.
 		s.tables = scanned.Tables
-		s.data = root == nil && scanned.IsData()
+		s.data = scanned.Is(0, "merge", "execute") || root == nil && scanned.IsData()
 		s.writes, s.locks = s.data && scanned.Writes, s.data && scanned.Locks
 		return
 	}

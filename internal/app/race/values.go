@@ -1,6 +1,7 @@
 package race
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -78,7 +79,7 @@ func (j *valueJudge) add(r *race) {
 
 // serialWrites returns about MaxCandidates of the latest serial writes of a code path.
 func (j *valueJudge) serialWrites(path codePath) (all []serialWrite) {
-	for _, x := range slices.Backward(j.writers) {
+	for i, x := range slices.Backward(j.writers) {
 		if len(all) >= MaxCandidates {
 			break
 		}
@@ -90,8 +91,12 @@ func (j *valueJudge) serialWrites(path codePath) (all []serialWrite) {
 		}
 		reads := slices.DeleteFunc(x.request(), func(s *step) bool { return s.shape != path.read })
 		snapshot := oldestSnapshot(x.TS, reads...)
+		mayOverlap := slices.ContainsFunc(committedAfter(j.writers[:i], snapshot), func(other *Txn) bool { return other.uninspected })
+		if len(reads) == 0 || mayOverlap {
+			continue
+		}
 		for _, w := range x.steps[write].writes() {
-			if len(reads) > 0 && !w.Undone && len(j.between(w.Key, snapshot, x)) == 0 {
+			if !w.Undone && len(j.between(w.Key, snapshot, x)) == 0 {
 				all = append(all, serialWrite{x.steps[write], j.change(x, w.Key)})
 			}
 		}
@@ -110,6 +115,7 @@ func (j *valueJudge) judge() {
 	for _, row := range j.rows {
 		switch {
 		case row.ours.Before == nil || row.theirs.After == nil:
+		case row.ours.unkeyed && !maps.Equal(row.theirs.After, row.ours.Before): // they are different rows
 		case row.race.isWithinStatement():
 			row.judgeQuery()
 		case row.ours.After == nil:

@@ -33,9 +33,8 @@ func (r *Config) acceptsName(name string) bool {
 	return slices.ContainsFunc(r.Accept, func(re string) bool { return regexp.MustCompile(re).MatchString(name) })
 }
 
-// Judge ends the search and returns its verdict, which names the patterns that it could not judge.
-// The caveats are the patterns that do not fail, and the goals what some run of a sweep must reach.
-// cut is set if the run was stopped early.
+// Judge ends the search and returns its verdict. The caveats list the patterns that do not fail.
+// Some run of a sweep must reach each of the goals. cut is set if the run was stopped early.
 func (s *Search) Judge(cut bool) (v checker.Verdict, caveats []string, goals []runs.EventCount) {
 	s.analyze()
 	config := &s.config
@@ -88,7 +87,10 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, caveats []string, goals []r
 		v.Summary = fmt.Sprintf("no failing pattern, %d accepted, %d not judged and %d others; %s, of which %d met another connection; "+
 			"exempt are columns like updated_at, and races inside one function call", accepted, len(unjudged), tolerated, checker.Plural(holds, "hold"), contended)
 		if len(unjudged) > 0 {
-			v.Summary += "; it does not cover the " + strings.Join(unjudged, ", nor the ")
+			v.Summary += "; it does not cover the " + unjudged[0]
+		}
+		if len(unjudged) > 1 {
+			v.Summary += fmt.Sprintf(", nor %d more in the warnings", len(unjudged)-1)
 		}
 		v.Unjudged = len(s.schedulers) > 0 && contended == 0
 		if v.Unjudged && config.Search && !cut {
