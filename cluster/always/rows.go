@@ -1,13 +1,13 @@
 package always
 
 import (
+	"cmp"
 	"slices"
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/sql/catalog"
-	rowcodec "simulacrum/db/sql/row"
-	"simulacrum/db/sql/types"
+	"simulacrum/internal/app/rowtext"
 )
 
 // RowChange asks for the values of a row directly before and after a commit that wrote it.
@@ -17,17 +17,30 @@ type RowChange struct {
 
 	// Table is "" if the key is not that of a row, or the commit did not write it.
 	Table string
-	// Before and After have the text of each stored column. They are nil where the row is absent.
+	// Before and After have the text of each stored column outside the primary key. They are nil
+	// where the row is absent.
 	Before, After map[string]string
 }
 
-// DecodeRows fills in the changes.
-func (r *Record) DecodeRows(changes []*RowChange) error {
+// DecodeRows fills in the changes. It skips the rows that it cannot decode, and returns the first error.
+func (r *Record) DecodeRows(changes []*RowChange) (firstErr error) {
 	if len(changes) == 0 || r.err != nil {
 		return r.err
 	}
 	changes = slices.SortedStableFunc(slices.Values(changes), func(a, b *RowChange) int { return a.Commit.Compare(b.Commit) })
 	s, d := newStore(r), descriptors{tables: map[uint64]*catalog.Table{}, replaced: map[uint64]bool{}}
+	decode := func(t *catalog.Table, key, stored []byte) map[string]string {
+		values, err := rowtext.Decode(t, key, stored)
+		if err != nil {
+			firstErr = cmp.Or(firstErr, err)
+			return nil
+		}
+		texts := map[string]string{}
+		for _, v := range values {
+			texts[v.Column] = v.Text
+		}
+		return texts
+	}
 	for _, commit := range r.commits() {
 		if len(changes) == 0 {
 			break
@@ -51,39 +64,13 @@ func (r *Record) DecodeRows(changes []*RowChange) error {
 				}
 				c.Table = d.root(t).Name
 				if old := s.old[i]; old.Key != nil {
-					c.Before = decodeRow(t, w.key, old.Value)
+					c.Before = decode(t, w.key, old.Value)
 				}
 				if w.exists {
-					c.After = decodeRow(t, w.key, w.value)
+					c.After = decode(t, w.key, w.value)
 				}
 			}
 		}
 	}
-	return nil
-}
-
-// decodeRow returns the text of each stored column. It omits those that cannot be decoded, such as
-// one that is being added.
-func decodeRow(t *catalog.Table, key keys.Key, value []byte) map[string]string {
-	texts := map[string]string{}
-	index, err := rowcodec.IndexOf(t, t.Primary())
-	if err != nil {
-		return texts
-	}
-	for i := range t.Columns {
-		column := &t.Columns[i]
-		if column.Virtual {
-			continue
-		}
-		decoder, err := index.DecoderOf([]catalog.ColumnID{column.ID})
-		vec := types.NewVec(column.Type, 1)
-		if err != nil || decoder.Row(key, value, []*types.Vec{vec}) != nil {
-			continue
-		}
-		texts[column.Name] = "NULL"
-		if v := vec.Get(0); v != nil {
-			texts[column.Name] = types.FormatText(v, column.Type, nil)
-		}
-	}
-	return texts
+	return firstErr
 }

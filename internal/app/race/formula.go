@@ -2,14 +2,13 @@ package race
 
 import (
 	"fmt"
-	"math/big"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/types"
+	"simulacrum/internal/app/rowtext"
 )
 
 // This file infers from which value a client has computed the value that it writes. The client's
@@ -104,14 +103,14 @@ func commonFormulas(all []execution, base func(execution) string) []formula {
 
 // formulas returns the formulas that lead from base to the written value.
 func (e execution) formulas(base string) (all []formula) {
-	if offsets, ok := offsetsBetween(base, e.written); ok {
+	if offsets, ok := rowtext.Offsets(base, e.written); ok {
 		all = append(all, formula{addsOffsets, offsets})
 	}
 	own := e.write.operands()
 	for _, o := range own[magnitude(base)] {
 		all = append(all, formula{quotes, strconv.Itoa(o.position)})
 	}
-	from, to := parseNumber(base), parseNumber(e.written)
+	from, to := rowtext.ParseNumber(base), rowtext.ParseNumber(e.written)
 	if from == nil || to == nil {
 		// An array grows before its closing bracket.
 		if len(e.written) > len(base) && strings.HasPrefix(e.written, strings.TrimRight(base, "]}")) {
@@ -140,20 +139,9 @@ func (e execution) movesBound() bool {
 	return e.written != e.current && slices.ContainsFunc(e.write.operands()[magnitude(e.written)], func(o operand) bool { return o.isBound })
 }
 
-var decimalNumber = regexp.MustCompile(`-?\d+(?:\.\d+)?`)
-
-// parseNumber returns the value of a decimal number, or nil for any other text.
-func parseNumber(text string) *big.Rat {
-	if decimalNumber.FindString(text) != text {
-		return nil
-	}
-	n, _ := new(big.Rat).SetString(text)
-	return n
-}
-
 // magnitude returns one spelling for all numbers with the same absolute value. Other texts are unchanged.
 func magnitude(text string) string {
-	if n := parseNumber(text); n != nil {
+	if n := rowtext.ParseNumber(text); n != nil {
 		return n.Abs(n).RatString()
 	}
 	return text
@@ -161,24 +149,8 @@ func magnitude(text string) string {
 
 // sameValue reports whether two texts are equal, or are the same number, such as 6 and 6.00.
 func sameValue(a, b string) bool {
-	x, y := parseNumber(a), parseNumber(b)
+	x, y := rowtext.ParseNumber(a), rowtext.ParseNumber(b)
 	return a == b || x != nil && y != nil && x.Cmp(y) == 0
-}
-
-// offsetsBetween returns the changes of the numbers in a text, such as a JSON document. It reports
-// whether the rest of the text is unchanged.
-func offsetsBetween(from, to string) (offsets string, ok bool) {
-	if !slices.Equal(decimalNumber.Split(from, -1), decimalNumber.Split(to, -1)) {
-		return "", false
-	}
-	old := decimalNumber.FindAllString(from, -1)
-	for i, text := range decimalNumber.FindAllString(to, -1) {
-		offset := new(big.Rat).Sub(parseNumber(text), parseNumber(old[i]))
-		if offset.Sign() != 0 {
-			offsets += fmt.Sprintf("%d:%s ", i, offset.RatString())
-		}
-	}
-	return offsets, true
 }
 
 // operand is a literal or an argument of a statement.

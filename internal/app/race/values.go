@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"simulacrum/internal/app/rowtext"
 )
 
 // This file judges by their values the overwrites that the text of their statements leaves in doubt.
@@ -207,7 +209,7 @@ func (row sharedRow) wasReturned(column string) bool {
 	m := row.race.missed
 	shows := func(rows [][]string, value string) bool {
 		return slices.ContainsFunc(slices.Concat(rows...), func(cell string) bool {
-			return cell == value || slices.Contains(decimalNumber.FindAllString(cell, -1), value)
+			return cell == value || slices.Contains(rowtext.Numbers(cell), value)
 		})
 	}
 	return m.read.shape.returns(column) || shows(m.question.Before, row.first.Before[column]) && shows(m.question.After, row.theirs.After[column])

@@ -3,11 +3,11 @@ package txnlog
 import (
 	"cmp"
 	"iter"
-	"math/big"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"simulacrum/internal/app/rowtext"
 )
 
 // Table is a table that a commit has written.
@@ -117,8 +117,6 @@ func isSameChange(before1, after1, before2, after2 string) bool {
 	return first != "" && first == describeChange(before2, after2)
 }
 
-var number = regexp.MustCompile(`-?\d+(\.\d+)?`)
-
 // describeChange returns the differences of the numbers in a value, if nothing else has changed, or the
 // text that was inserted into it. For any other change it returns "". It works on the text, so that it
 // also applies to the parts of JSON and arrays.
@@ -127,16 +125,8 @@ func describeChange(before, after string) string {
 	if before == after {
 		return ""
 	}
-	if number.ReplaceAllString(before, "0") == number.ReplaceAllString(after, "0") {
-		var differences []string
-		old := number.FindAllString(before, -1)
-		for i, text := range number.FindAllString(after, len(old)) {
-			var from, to big.Rat
-			from.SetString(old[i])
-			to.SetString(text)
-			differences = append(differences, to.Sub(&to, &from).RatString())
-		}
-		return "add " + strings.Join(differences, " ")
+	if offsets, ok := rowtext.Offsets(before, after); ok {
+		return "add " + offsets
 	}
 	if len(after) <= len(before) {
 		return ""

@@ -21,7 +21,7 @@ var folderLayers = [][]part{
 	{{"internal"}},
 	{{"sim", "internal/socket"}, {"checker", "internal/guarantee", "internal/plant", "internal/proof"}},
 	{{"db"}, {"nemesis"}, {"internal/excuse"}},
-	{{"simtest", "internal/app/faultspec"}, {"workloads", "internal/postgres"}},
+	{{"simtest", "internal/app/faultspec"}, {"workloads", "internal/postgres"}, {"internal/app/rowtext"}},
 	{
 		{"cluster"},
 		{"internal/node"},

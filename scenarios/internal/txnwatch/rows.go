@@ -1,14 +1,11 @@
 package txnwatch
 
 import (
-	"slices"
-
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/schema"
-	"simulacrum/db/sql/types"
+	"simulacrum/internal/app/rowtext"
 	"simulacrum/internal/app/txnlog"
 )
 
@@ -82,31 +79,14 @@ func newTable(id string, descriptor *catalog.Table) *txnlog.Table {
 
 // decode implements txnlog.Table.Decode.
 func decode(t *catalog.Table, key, stored string) (texts []string) {
-	var ids []catalog.ColumnID
-	var vectors []*types.Vec
-	for _, c := range t.Columns {
-		inKey := slices.ContainsFunc(t.Primary().Columns, func(k catalog.IndexColumn) bool { return k.Column == c.ID })
-		if !inKey && !c.Virtual {
-			ids = append(ids, c.ID)
-			vectors = append(vectors, types.NewVec(c.Type, 1))
-		}
-	}
-	index, err := row.NewIndex(t, t.Primary())
+	values, err := rowtext.Decode(t, []byte(key), []byte(stored))
 	if err != nil {
 		return nil
 	}
-	decoder, err := index.Decoder(ids)
-	if err != nil {
-		return nil
-	}
-	if err := decoder.Row([]byte(key), []byte(stored), vectors); err != nil {
-		return nil
-	}
-	format := types.DefaultFormat()
-	for _, v := range vectors {
-		text := "NULL"
-		if d := v.Get(0); d != nil {
-			text = "'" + types.FormatText(d, v.Type, &format) + "'"
+	for _, v := range values {
+		text := v.Text
+		if !v.IsNull {
+			text = "'" + text + "'"
 		}
 		texts = append(texts, text)
 	}
