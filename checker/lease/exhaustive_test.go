@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/checker/internal/bruteforce"
 	"simulacrum/internal/soak"
 )
 
@@ -142,42 +142,15 @@ func smallHistory(r *rand.Rand) *history.History {
 
 // Check finds a violation exactly if a brute-force search cannot explain some lease.
 func TestExhaustive(t *testing.T) {
-	count := soak.Size(2000, 200_000)
-	violations := map[string]int{}
-	valid, wrong := 0, 0
-	for seed := range uint64(count) {
-		r := rand.New(rand.NewPCG(seed, 1))
+	bruteforce.Compare(t, soak.Size(2000, 200_000), func(r *rand.Rand) (bruteforce.Case, error) {
 		h := smallHistory(r)
 		o := Options{Drift: r.Int64N(2) * 1e6, Grace: time.Second}
-		want := true
+		valid := true
 		for id := range int64(smallLeases) {
 			ops := opsOfLease(h, id)
-			want = want && reference{drift: o.Drift}.explains(ops) && !outlivesTTL(ops, o.Grace)
+			valid = valid && reference{drift: o.Drift}.explains(ops) && !outlivesTTL(ops, o.Grace)
 		}
 		vs, err := Check(h, o)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, v := range vs {
-			if v.Valid == checker.Violation {
-				violations[v.Check]++
-			}
-		}
-		if want {
-			valid++
-		}
-		if got := checker.Worst(vs...); (got != checker.Violation) != want {
-			wrong++
-			if wrong == 1 {
-				t.Errorf("seed %d: the verdict is %v, but the reference says valid = %v", seed, got, want)
-				for _, op := range h.Ops {
-					t.Log(&op)
-				}
-			}
-		}
-	}
-	t.Logf("of %d histories, %d are valid and %d were misjudged; violations: %v", count, valid, wrong, violations)
-	if valid < count/10 || len(violations) < 4 {
-		t.Error("want many valid histories, and violations of all four checks")
-	}
+		return bruteforce.Case{History: h, Valid: valid, Verdicts: vs}, err
+	})
 }

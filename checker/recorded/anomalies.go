@@ -98,3 +98,81 @@ func (j *judgement) unmask(v checker.Verdict) checker.Verdict {
 	}
 	return v
 }
+
+// maxOmittedReads bounds how often searchBehindCycles checks the history again.
+const maxOmittedReads = 32
+
+// searchBehindCycles reviews a pass that has ignored the cycles of r. They may hide a milder cycle in the
+// same component, which -anomalies forbids. So it omits each read of their transactions in turn. That
+// only removes edges, so any cycle that then appears is also in the whole history.
+func (j *judgement) searchBehindCycles(v checker.Verdict, r graph.Result) checker.Verdict {
+	if v.Valid != checker.OK || !j.o.wantsCycles() {
+		return v
+	}
+	if _, exact := held(j.model, graph.Options{}); !exact {
+		return v // between has applied a stronger model, whose cycles need not count
+	}
+	known := opsInCycles(r)
+	reads := readsOf(j.h, known)
+	undecided := len(reads) > maxOmittedReads
+	for _, read := range reads[:min(len(reads), maxOmittedReads)] {
+		partial := &judgement{h: read.omitFrom(j.h), o: j.o, decide: j.decide, model: j.model}
+		rest := partial.run(j.model)
+		isWanted := func(a graph.Anomaly) bool {
+			return a.Cycle != nil && !a.Warning && j.o.wanted(a.Name) && addsTo(known, a.Ops)
+		}
+		if slices.ContainsFunc(rest.Anomalies, isWanted) && partial.refuse == nil {
+			return rest.Verdict
+		}
+		undecided = undecided || addsTo(known, opsInCycles(rest))
+	}
+	if undecided {
+		v.Valid = checker.Unknown
+		v.Summary = "the cycles that -anomalies allows may hide others; name a -consistency model that allows them"
+	}
+	return v
+}
+
+// wantsCycles reports whether any cycle counts.
+func (o *Options) wantsCycles() bool {
+	return slices.ContainsFunc([]string{"G0", "G1c", "G-single", "G-nonadjacent", "G2-item"}, func(name string) bool {
+		return o.wanted(name) || o.wanted(name+"-session") || o.wanted(name+"-realtime")
+	})
+}
+
+func opsInCycles(r graph.Result) (ids []int) {
+	for _, a := range r.Anomalies {
+		if a.Cycle != nil && !a.Warning {
+			ids = append(ids, a.Ops...)
+		}
+	}
+	return ids
+}
+
+// addsTo reports whether ids has an operation that known lacks.
+func addsTo(known, ids []int) bool {
+	return slices.ContainsFunc(ids, func(id int) bool { return !slices.Contains(known, id) })
+}
+
+// readPosition is the index of an operation in a history, and that of a read among its actions.
+type readPosition struct{ op, action int }
+
+func readsOf(h *history.History, ids []int) (all []readPosition) {
+	for i, op := range h.Ops {
+		for k, a := range op.Actions {
+			if !a.F.Writes() && slices.Contains(ids, op.ID) {
+				all = append(all, readPosition{i, k})
+			}
+		}
+	}
+	return all
+}
+
+// omitFrom returns a copy of the history without the read.
+func (p readPosition) omitFrom(h *history.History) *history.History {
+	without := *h
+	without.Ops = slices.Clone(h.Ops)
+	op := &without.Ops[p.op]
+	op.Actions = slices.Delete(slices.Clone(op.Actions), p.action, p.action+1)
+	return &without
+}

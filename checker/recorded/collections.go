@@ -152,7 +152,7 @@ func judgeUniqueIDs(h *history.History, _ Options) []checker.Verdict {
 }
 
 // judgeTotalQueue checks that every enqueued element is dequeued, and no other. Elements may be
-// dequeued more than once, and in any order.
+// dequeued more than once, and in any order. An element is lost only if a dequeue began after its enqueue.
 func judgeTotalQueue(h *history.History, _ Options) []checker.Verdict {
 	type count struct {
 		tried, put, taken int
@@ -197,17 +197,21 @@ func judgeTotalQueue(h *history.History, _ Options) []checker.Verdict {
 	fs := impossibleReads(h, Options{})
 	lost, twice, taken := map[string]int{}, 0, 0
 	var missing []checker.Finding
+	lastDequeue, undecided := lastDequeues(h), ""
 	for _, e := range order {
 		c := counts[e]
 		taken += c.taken
 		twice += max(0, c.taken-c.tried)
-		if n := c.put - c.taken; n > 0 {
+		switch n := c.put - c.taken; {
+		case n <= 0:
+		case lastDequeue[e.key] == nil || enqueuedAfter(c.ops, lastDequeue[e.key]) >= n:
+			undecided = fmt.Sprintf("no dequeue began after %d was enqueued in %s, so it may still be there; end the test with a drain", e.n, e.key)
+		default:
 			lost[e.key] += n
-			missing = append(missing, finding(e.key, fmt.Sprintf("%d was never dequeued.", e.n), slices.Compact(c.ops)...))
+			missing = append(missing, finding(e.key, fmt.Sprintf("%d was never dequeued.", e.n), slices.Compact(append(c.ops, lastDequeue[e.key]))...))
 		}
 	}
 	v := checker.Verdict{Check: "total-queue", Counts: []checker.Count{{Name: "elements", N: int64(len(order))}, {Name: "taken", N: int64(taken)}, {Name: "taken again", N: int64(twice)}}}
-	undecided := ""
 	for _, f := range missing {
 		if lost[f.Key] > len(maybe[f.Key]) {
 			fs = append(fs, f)
@@ -223,6 +227,32 @@ func judgeTotalQueue(h *history.History, _ Options) []checker.Verdict {
 		out[0].Valid, out[0].Summary = checker.Unknown, undecided
 	}
 	return out
+}
+
+// lastDequeues returns the dequeue of each queue that began last. It may have failed, since that is
+// how Jepsen records an empty queue.
+func lastDequeues(h *history.History) map[string]*history.Op {
+	last := map[string]*history.Op{}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		for _, a := range op.Actions {
+			if a.F == history.Dequeue && (last[a.Key] == nil || op.Call > last[a.Key].Call) {
+				last[a.Key] = op
+			}
+		}
+	}
+	return last
+}
+
+// enqueuedAfter counts the acknowledged enqueues that returned after a dequeue began.
+func enqueuedAfter(ops []*history.Op, dequeue *history.Op) (n int) {
+	for _, op := range ops {
+		isEnqueue := op.Outcome == history.OK && op.Actions[0].F == history.Append
+		if isEnqueue && op.Return > dequeue.Call {
+			n++
+		}
+	}
+	return n
 }
 
 // explainLosses completes a first example that is a lost element. Each dequeue of unknown outcome

@@ -435,7 +435,9 @@ func compare(t *testing.T, count int, model string, holds func(*history.History)
 		}
 		// Any client may release the lock in these histories.
 		handsOver := want && strings.Contains(vs[0].Summary, "another held")
-		if got == checker.Unknown && !handsOver {
+		// They need not end with a drain either.
+		undrained := strings.Contains(vs[0].Summary, "no dequeue began after")
+		if got == checker.Unknown && !handsOver && !undrained {
 			open++
 		}
 		missedPlanted := strings.Contains(vs[0].Summary, "also passes with")

@@ -96,3 +96,9 @@ func unknownErrors(h *history.History) []string {
 	}
 	return warnings
 }
+
+// failedAsEmpty reports whether an operation has failed with one of Jepsen's errors for an empty queue.
+// Clients also use these when a poll times out, so they are no observation.
+func failedAsEmpty(op history.Op) bool {
+	return op.Outcome == history.Fail && (strings.Contains(op.Err, "empty") || strings.Contains(op.Err, "exhausted"))
+}

@@ -30,6 +30,10 @@ func TestDoubtfulHistories(t *testing.T) {
 	unwatched := slices.Concat(counted(`"f":"w","arg":%[1]d,"result":%[1]d`, 1, 1), []string{`"f":"r","arg":0,"result":{"rows":[["k",[1,1]]]}`},
 		counted(`"f":"w","arg":%[1]d,"result":%[1]d`, 2, 10))
 	ungranted := inSequence(`"f":"w","arg":1,"result":21000`, `"f":"add","arg":[1,7]`, `"f":"r","result":[7]`, `"f":"add","arg":[6,8]`, `"f":"r","result":[8]`)
+	resumeAfter := func(revision int, rows string) parts {
+		return parts{inSequence(append(unwatched[:4:4], fmt.Sprintf(`"f":"r","arg":%d,"result":{"rows":[%s]}`, revision, rows))...)}
+	}
+	queue := serially("0 enqueue 1", "0 enqueue 2", "1 dequeue 1")
 	for i, c := range []struct {
 		model string
 		text  parts
@@ -56,6 +60,12 @@ func TestDoubtfulHistories(t *testing.T) {
 		{"sequential", subkeys(`"1_1" "0_1"`), ok, "right subkey"},
 		{"watch", parts{inSequence(unwatched...)}, unknown, "only 1 of 10"},
 		{"watch", parts{inSequence(unwatched[:4]...)}, ok, "no watcher received 2 of the 3"},
+		{"watch", resumeAfter(2, `["k",[3,3]]`), ok, "skipped k = 2"},
+		{"watch", resumeAfter(1, `["k",[2,2]],["k",[3,3]]`), ok, ""},
+		{"total-queue", parts{serially("0 enqueue 1", "1 drain [1]", "0 enqueue 2")}, unknown, "end the test with a drain"},
+		{"total-queue", parts{serially("0 enqueue 1", "0 enqueue 2", "1 drain [1]")}, violation, "2 was never"},
+		{"fifo-queue", parts{queue, unanswered("fail", "1 dequeue nil, :error :empty")}, ok, "record them as :ok"},
+		{"fifo-queue", parts{queue, serially("1 dequeue nil")}, violation, ""},
 		{"lease", parts{ungranted}, ok, "such as lease 6"},
 	} {
 		vs, err := judge(c.model, slices.Concat(c.text...), Options{})

@@ -107,7 +107,7 @@ func (m Model) Judge(h *history.History, o Options) ([]checker.Verdict, error) {
 		o.Steps = DefaultSteps
 	}
 	o.Partial = o.Partial || o.Incomplete
-	h = withClientOrder(withFailedConditions(h))
+	h, unordered := withClientOrder(withFailedConditions(h))
 	vs := m.judgeAndVerify(h, o, judge)
 	vs = append(vs, judgeRevisions(h)...)
 	if checker.Worst(vs...) == checker.Violation {
@@ -119,6 +119,9 @@ func (m Model) Judge(h *history.History, o Options) ([]checker.Verdict, error) {
 			return nil, err
 		}
 		proof.Complete(h, vs, recheck)
+	}
+	if unordered > 0 && vs[0].Valid == checker.OK {
+		vs[0].Summary += "; warning: not checked: the order of " + checker.Plural(unordered, "call") + " at the time of the same client's last return; record finer times"
 	}
 	if ignored {
 		vs[0].Summary += "; warning: -consistency and -anomalies do not apply to the model " + m.Name

@@ -56,6 +56,8 @@ func (m Model) requireActivity(h *history.History, x *plant.Index, o Options, v 
 	case m.isOneOf("long-fork", "comments") && !x.FindsValue():
 		v.Sensitivity = nil
 		plant.Withdraw(v, checker.Vacuous, "nothing to check: no read returned a write; read again after the system has caught up")
+	case m.Name == "fifo-queue" && slices.ContainsFunc(h.Ops, failedAsEmpty):
+		v.Summary += "; warning: not checked: dequeues that failed because the queue was empty; record them as :ok with the value nil"
 	case m.Name == "mutex":
 		requireContention(h, v)
 	case m.Name == "broadcast" && o.minReadBack() > 0:

@@ -25,6 +25,8 @@ func TestPassCoversTheRequest(t *testing.T) {
 	const ok, violation, unknown, vacuous = checker.OK, checker.Violation, checker.Unknown, checker.Vacuous
 	type parts = [][]byte
 	simple := parts{serially("0 txn [[:append :x 1]]", "1 txn [[:r :x [1]]]")}
+	fractured := serially("0 txn [[:r :p []] [:append :q 1] [:append :z 1]]", "1 txn [[:r :q [1]] [:r :z []]]")
+	allowReadSkew := Options{Consistency: "serializable", Anomalies: "-G-single"}
 	turns := slices.Repeat(serially("0 acquire nil", "0 release nil", "1 acquire nil", "1 release nil"), 3)
 	counted := slices.Concat(unanswered("info", "3 add 5"), serially("0 add 1", "1 read 6"))
 	event := func(text string) []byte { return []byte("{:process 9, :f :read, :type " + text + "}\n") }
@@ -43,6 +45,9 @@ func TestPassCoversTheRequest(t *testing.T) {
 		{"list-append", simple, Options{Anomalies: "G0,G1b,G1c,G2,internal"}, vacuous, "cannot show G0, G1b, G1c, G2, internal"},
 		{"list-append", simple, Options{Anomalies: "G1a,G1b"}, ok, "warning: the history cannot show G1b"},
 		{"list-append", simple, Options{Anomalies: "lost-write"}, vacuous, "cannot show lost-write"},
+		{"list-append", parts{simple[0], serially("0 txn [[:r :x []]]")}, Options{Anomalies: "lost-write"}, vacuous, "cannot show lost-write"},
+		{"list-append", parts{fractured}, allowReadSkew, ok, "found and ignored: G-single"},
+		{"list-append", parts{fractured, serially("2 txn [[:r :q []] [:append :p 1]]")}, allowReadSkew, violation, "G2-item"},
 		{"list-append", parts{simple[0], serially("0 txn [[:r :x []]]")}, Options{Anomalies: "G2-item-realtime"}, violation, "G-single"},
 		{"list-append", parts{unanswered("fail", "0 txn [[:append :x 1]]"), serially("1 txn [[:r :x [1]]]")}, Options{Anomalies: "aborted-write"}, violation, "G1a"},
 
@@ -90,5 +95,11 @@ func TestReadAfterAWrite(t *testing.T) {
 		if err != nil || vs[0].Valid != c.want || len(vs) > 1 {
 			t.Errorf("%+v: got %v %v", c, vs, err)
 		}
+	}
+	// If another operation begins at the same time, the order is not checked, and the pass must say so.
+	const stale = `"f": "r", "result": 1`
+	vs, err := judge("rw-register", fmt.Appendf([]byte(start), line+line, 3, "a", 30, 40, stale, 4, "b", 30, 40, stale), Options{})
+	if err != nil || !strings.Contains(vs[0].Summary, "record finer times") {
+		t.Error(vs, err)
 	}
 }

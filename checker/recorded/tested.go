@@ -79,8 +79,13 @@ func (t *levelTest) testAnomalies(v *checker.Verdict) {
 			reasons = append(reasons, why)
 		}
 	}
-	if untested != nil {
-		t.reportGap(v, "the history cannot show "+strings.Join(untested, ", "), reasons[0], len(untested) == len(names))
+	gap := "the history cannot show " + strings.Join(untested, ", ")
+	switch {
+	case untested == nil:
+	case len(names) == 1 && untested[0] == "lost-write": // not even an example can answer that
+		makeVacuous(v, gap, reasons[0])
+	default:
+		t.reportGap(v, gap, reasons[0], len(untested) == len(names))
 	}
 }
 
@@ -110,6 +115,10 @@ func (t *levelTest) reportGap(v *checker.Verdict, gap, why string, requested boo
 		v.Summary += "; warning: " + gap
 		return
 	}
+	makeVacuous(v, gap, why)
+}
+
+func makeVacuous(v *checker.Verdict, gap, why string) {
 	plant.Withdraw(v, checker.Vacuous, gap)
 	v.Sensitivity = nil
 	v.Details = slices.Insert(v.Details, 0, why)

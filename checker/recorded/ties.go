@@ -10,8 +10,9 @@ import (
 // client's previous return. The checks would take the two operations for concurrent.
 //
 // A call stays if any other operation returns at that time, since the delay would also order those
-// two. It also stays if its client ever has several operations in flight.
-func withClientOrder(h *history.History) *history.History {
+// two. It also stays if its client ever has several operations in flight. unordered counts the calls
+// of sequential clients that have stayed.
+func withClientOrder(h *history.History) (_ *history.History, unordered int) {
 	previous, concurrent := map[string]*history.Op{}, map[string]bool{}
 	returnsAt := map[int64]int{} // only the times of ties
 	var ties []int
@@ -28,7 +29,7 @@ func withClientOrder(h *history.History) *history.History {
 		previous[op.Client] = op
 	}
 	if ties == nil {
-		return h
+		return h, 0
 	}
 	for i := range h.Ops {
 		if _, isTie := returnsAt[h.Ops[i].Return]; isTie {
@@ -38,11 +39,15 @@ func withClientOrder(h *history.History) *history.History {
 	ordered := *h
 	ordered.Ops = slices.Clone(h.Ops)
 	for _, i := range ties {
-		if op := &ordered.Ops[i]; returnsAt[op.Call] == 1 && !concurrent[op.Client] && !sharesCall(h, i) {
+		switch op := &ordered.Ops[i]; {
+		case concurrent[op.Client]:
+		case returnsAt[op.Call] == 1 && !sharesCall(h, i):
 			op.Call++
+		default:
+			unordered++
 		}
 	}
-	return &ordered
+	return &ordered, unordered
 }
 
 // sharesCall reports whether the next operation begins at the same time, so that a delay would

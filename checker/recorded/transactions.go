@@ -111,7 +111,7 @@ func (j *judgement) exactly() checker.Verdict {
 	return v
 }
 
-// choose leaves out of a violation the anomalies that were not asked for.
+// choose returns the verdict of a result without the anomalies that -anomalies allows.
 func (j *judgement) choose(r graph.Result) checker.Verdict {
 	v := r.Verdict
 	if v.Valid != checker.Violation || j.o.Anomalies == "" {
@@ -137,7 +137,7 @@ func (j *judgement) choose(r graph.Result) checker.Verdict {
 	if v.Count("cyclic components") > 1 {
 		v.Valid, v.Summary = checker.Unknown, "found and ignored: "+found+"; there are too many cycles to rule out other anomalies"
 	}
-	return j.unmask(v)
+	return j.searchBehindCycles(j.unmask(v), r)
 }
 
 // blame names the weakest models that a violation rules out.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/checker/internal/bruteforce"
 	"simulacrum/internal/soak"
 )
 
@@ -232,36 +232,10 @@ func sometimesDamage(r *rand.Rand, rows []history.Row) []history.Row {
 
 // Check finds a violation exactly if a brute-force search finds no log that explains the history.
 func TestExhaustive(t *testing.T) {
-	count := soak.Size(600, 50_000)
-	violations := map[string]int{}
-	valid, wrong := 0, 0
-	for seed := range uint64(count) {
-		h := smallHistory(rand.New(rand.NewPCG(seed, 1)))
-		want := reference{}.explains(h, h.Ops) && !missesKey(h)
+	bruteforce.Compare(t, soak.Size(600, 50_000), func(r *rand.Rand) (bruteforce.Case, error) {
+		h := smallHistory(r)
+		valid := reference{}.explains(h, h.Ops) && !missesKey(h)
 		vs, err := Check(h, Options{Grace: smallGrace})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, v := range vs {
-			if v.Valid == checker.Violation {
-				violations[v.Check]++
-			}
-		}
-		if want {
-			valid++
-		}
-		if got := checker.Worst(vs...); (got != checker.Violation) != want {
-			wrong++
-			if wrong == 1 {
-				t.Errorf("seed %d: the verdict is %v, but the reference says valid = %v", seed, got, want)
-				for _, op := range h.Ops {
-					t.Log(&op)
-				}
-			}
-		}
-	}
-	t.Logf("of %d histories, %d are valid and %d were misjudged; violations: %v", count, valid, wrong, violations)
-	if valid < count/10 || len(violations) < 3 {
-		t.Error("want many valid histories, and violations of all three checks")
-	}
+		return bruteforce.Case{History: h, Valid: valid, Verdicts: vs}, err
+	})
 }

@@ -25,7 +25,7 @@ const DefaultGrace = 5 * time.Second
 //	watch-order      each answer goes on where its watcher was: no event is missing, repeated, or out of order
 //	watch-delivery   each watcher that still waits at the end has had the changes that were acknowledged
 //
-// A pass warns if most changes reached no watcher.
+// A pass warns if most changes reached no watcher, or if a watcher has asked to skip some.
 // An error says which operation is not of the form that the package describes.
 func Check(h *history.History, o Options) ([]checker.Verdict, error) {
 	ops, err := read(h)
@@ -47,7 +47,34 @@ func Check(h *history.History, o Options) ([]checker.Verdict, error) {
 	if received, others := ops.countReceived(); others > received && verdicts[0].Valid == checker.OK {
 		verdicts[0].Summary += fmt.Sprintf("; warning: no watcher received %d of the %d acknowledged events", others, received+others)
 	}
+	if skip := c.firstSkip(); skip != "" && verdicts[1].Valid == checker.OK {
+		verdicts[1].Summary = fmt.Sprintf("watchers received the %s that they asked for, in order; warning: %s", checker.Plural(events, "event"), skip)
+	}
 	return verdicts, nil
+}
+
+// firstSkip describes the first watcher that resumes beyond an event which it has not received, or
+// returns "". A client does so after a compaction, once it has read the keys, which no history records.
+func (c *changes) firstSkip() string {
+	reached := map[[2]string]int64{} // by client and prefix
+	for _, a := range c.answers {
+		name := [2]string{a.op.Client, a.prefix}
+		previous, resumes := reached[name]
+		reached[name] = max(previous, a.upTo)
+		if !resumes {
+			continue
+		}
+		for _, k := range c.after(previous) {
+			if k.revision > a.after {
+				break
+			}
+			if a.covers(k.key) {
+				return fmt.Sprintf("not checked: %s resumed after revision %d in op %d, and so skipped %s; that is a bug in the client unless it read the keys again",
+					a.op.Client, a.after, a.op.ID, k)
+			}
+		}
+	}
+	return ""
 }
 
 // CountReceived returns the numbers of acknowledged events that some watcher received, and that none
