@@ -2,12 +2,13 @@ package tablecheck
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"simulacrum/db/sql/parser"
+	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
@@ -89,13 +90,32 @@ func constraintsOf(rows [][]types.Datum) []*constraint {
 	return slices.DeleteFunc(all, func(c *constraint) bool { return c.kind == uniqueKind && len(c.columns) == 0 })
 }
 
-// sessionFunction matches the functions whose results depend on the time or on the session.
-var sessionFunction = regexp.MustCompile(`(?i)\b(now|age|random|current_setting|(clock|statement|transaction)_timestamp)"?\(|` +
-	`\b(current_(date|time|timestamp|user|role|schema)|session_user|localtime(stamp)?)\b`)
+// dependsOnWriter reports whether the condition of a CHECK depends on the time or on the session, as a
+// cast of a timestamptz to a date does. It must then hold only for the statement that writes a row.
+//
+// The database decides that, since it accepts only an immutable expression as a partition key. The
+// question replaces the open transaction, which is read-only and may have failed.
+func (c *constraint) dependsOnWriter(t env.Task, db *comparisons) (bool, error) {
+	restart := func(begin string) error {
+		_, rollbackErr := db.Exec(t, "ROLLBACK")
+		_, beginErr := db.Exec(t, begin)
+		db.searched = "public"
+		return cmp.Or(rollbackErr, beginErr)
+	}
+	if err := errors.Join(restart("BEGIN READ WRITE"), db.switchDialect(t, "postgresql"), db.searchSchemaOf(t, c.table)); err != nil {
+		return false, err
+	}
+	_, refusal := db.Exec(t, "CREATE TEMP TABLE simulate_volatility (LIKE "+c.table+") PARTITION BY LIST (("+c.where+"))")
+	if isTransient(refusal) {
+		return false, refusal
+	}
+	mutable := refusal != nil && strings.Contains(refusal.Error(), "IMMUTABLE")
+	return mutable, errors.Join(restart("BEGIN READ ONLY"), db.switchDialect(t, "cockroachdb"))
+}
 
-// dependsOnWriter reports whether a CHECK must hold only for the session that writes a row, and only then.
-func (c *constraint) dependsOnWriter() bool {
-	return c.kind == checkKind && sessionFunction.MatchString(c.where)
+// isTransient reports whether an error is one of a connection, a rollback or a cancellation.
+func isTransient(err error) bool {
+	return err != nil && slices.Contains([]string{"08", "40", "57", "58"}, string(sqlstate.CodeOf(err))[:2])
 }
 
 // violations returns the query for some rows that violate a constraint other than EXCLUDE.
@@ -178,28 +198,44 @@ func (r *Result) checkConstraints(t env.Task, db *comparisons) error {
 			return err
 		}
 		for _, c := range constraintsOf(rows) {
-			if c.dependsOnWriter() {
-				r.unstable++
-				continue
-			}
-			if c.refersElsewhere() {
-				r.unchecked++
-				continue
-			}
-			query, err := c.query()
-			if err != nil {
+			if err := r.checkConstraint(t, db, c); err != nil {
 				return err
 			}
-			rows, err := db.ask(t, c.table, query)
-			if err != nil {
-				return fmt.Errorf("%s: %w", query, err)
-			}
-			r.constraints++
-			db.unrepeatable = db.unrepeatable || c.partitioned
-			for _, row := range rows {
-				r.broken = append(r.broken, fmt.Sprintf("%s of %s is violated by the row (%s)", c.name, c.table, strings.Join(row, ", ")))
-			}
 		}
+	}
+	return nil
+}
+
+// checkConstraint describes the rows that violate a constraint, or counts it as not checked.
+func (r *Result) checkConstraint(t env.Task, db *comparisons, c *constraint) error {
+	if c.refersElsewhere() {
+		r.unchecked++
+		return nil
+	}
+	query, err := c.query()
+	if err != nil {
+		return err
+	}
+	rows, queryErr := db.ask(t, c.table, query)
+	fails := len(rows) > 0 || queryErr != nil && !isTransient(queryErr)
+	// The sessions of built-in workloads have the settings of this one, so their conditions must hold.
+	if fails && c.kind == checkKind && db.Scope != DefaultSchema {
+		unstable, err := c.dependsOnWriter(t, db)
+		if err != nil {
+			return err
+		}
+		if unstable {
+			r.unstable++
+			return nil
+		}
+	}
+	if queryErr != nil {
+		return fmt.Errorf("%s: %w", query, queryErr)
+	}
+	r.constraints++
+	db.unrepeatable = db.unrepeatable || c.partitioned
+	for _, row := range rows {
+		r.broken = append(r.broken, fmt.Sprintf("%s of %s is violated by the row (%s)", c.name, c.table, strings.Join(row, ", ")))
 	}
 	return nil
 }

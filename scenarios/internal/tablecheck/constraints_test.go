@@ -103,3 +103,33 @@ func TestTypesOfOtherSchemasAreFound(t *testing.T) {
 		t.Errorf("checked %d indexes and %d constraints, want 2 and at least 2", result.indexes, result.constraints)
 	}
 }
+
+// The row fails each condition, but only an immutable one must still hold.
+func TestOnlyImmutableChecksAreViolated(t *testing.T) {
+	w := sqltest.New(t, 1)
+	w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
+		node := w.Cluster.Nodes()[0]
+		c, err := client.Open(task, node.Server().RPC(), node.Name(), conn.Options{})
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		_, err = c.Exec(task, `CREATE TABLE e (at timestamptz, day date, twice int GENERATED ALWAYS AS (2) STORED); INSERT INTO e VALUES ('2020-01-01', '2020-01-02');
+			CREATE FUNCTION future(d date) RETURNS bool LANGUAGE plpgsql STABLE AS 'BEGIN RETURN d > current_date; END'`)
+		if err != nil {
+			return err
+		}
+		db := &comparisons{Conn: c, Options: Options{Scope: AllSchemas, Postgres: true}, searched: "public", answers: map[question][][]string{}, answered: func() {}}
+		for where, want := range map[string]int{
+			"at::date = day": 0, "at > now() AND twice = 2": 0, "future(day)": 0, "day::text = current_setting('app.day')": 0,
+			"day < make_date(2000, 1, 1)": 1, "twice = length('now()')": 1,
+		} {
+			var r Result
+			err := r.checkConstraint(task, db, &constraint{kind: checkKind, table: "public.e", where: where})
+			if err != nil || len(r.broken) != want || r.unstable != 1-want {
+				t.Errorf("%s: got %+v, %v", where, r, err)
+			}
+		}
+		return nil
+	})
+}
