@@ -60,8 +60,9 @@ func (x Check) Verdict() (v checker.Verdict, evidence []runs.Evidence) {
 	commits, evaluated, dropped := 0, 0, ""
 	var changes []string
 	definitions := x.Record.Definitions()
+	renamingViews := x.Record.RenamingViews()
 	for _, r := range x.Record.Check(all) {
-		e := x.evaluations(r, definitions)
+		e := x.evaluations(r, definitions, renamingViews)
 		evidence = append(evidence, e.Evidence())
 		changes = append(changes, strconv.Itoa(e.Changed))
 		commits = max(commits, r.Commits)
@@ -97,7 +98,7 @@ func (x Check) Verdict() (v checker.Verdict, evidence []runs.Evidence) {
 }
 
 // evaluations sums up whether the run could have broken an invariant, and whether it was evaluated throughout.
-func (x Check) evaluations(r *always.Result, definitions map[string][]string) alwaysjudge.Evaluations {
+func (x Check) evaluations(r *always.Result, definitions map[string][]string, renamingViews []string) alwaysjudge.Evaluations {
 	e := alwaysjudge.Evaluations{Err: r.Err, Constant: !r.ReadsData, NoRows: r.NoRows, Written: r.Changed, Faulted: x.Faulted}
 	e.AlwaysTrue = alwaysjudge.SelectsOnlyTrue(r.Query)
 	columns := judgedColumns(r.Values.Columns)
@@ -105,7 +106,7 @@ func (x Check) evaluations(r *always.Result, definitions map[string][]string) al
 	for _, u := range r.Values.Updates {
 		updates = append(updates, alwaysjudge.Update{Columns: judgedColumns(u.Columns), Commits: u.Commits})
 	}
-	e.Changed, e.Unchanged = alwaysjudge.NewReads(r.Query, columns, definitions).Sum(columns, updates)
+	e.Changed, e.Unchanged = alwaysjudge.NewReads(r.Query, columns, definitions, renamingViews...).Sum(columns, updates)
 	e.Discarded = x.discardedInserts(r.Query)
 	if r.Broken != nil {
 		e.BrokenAt = &r.Broken.At
