@@ -191,7 +191,7 @@ func (r *Result) Outcome() *harness.Outcome {
 	return &o
 }
 
-// judge makes all verdicts on a run that came to its end.
+// judge returns all verdicts on a run that has reached its end.
 func (x *run) judge(r *Result) []checker.Verdict {
 	skewed := r.Skewed
 	ctx := workloads.Context{Skewed: skewed, Excuses: x.ledger}
@@ -230,7 +230,9 @@ func (x *run) judge(r *Result) []checker.Verdict {
 	if len(x.workload.Universe()) == 0 && len(r.History.Ops) == 0 {
 		return all // clients that did nothing waited for nothing
 	}
-	return append(all, x.liveness(r.History))
+	all = append(all, x.liveness(r.History))
+	x.judgeTimeouts(r, all)
+	return all
 }
 
 // liveness checks that each key was served again within the bound, and that every client

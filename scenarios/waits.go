@@ -14,6 +14,28 @@ func (x *run) waits(h *history.History) *history.History {
 	return h
 }
 
+// judgeTimeouts adds the timeouts of a user's scripts that no fault explains to their verdicts.
+func (x *run) judgeTimeouts(r *Result, all []checker.Verdict) {
+	w, ok := x.workload.(*pgbench.Workload)
+	if !ok {
+		return
+	}
+	// The search for races holds connections with their locks, until the faults end.
+	undisturbed := len(r.Faults) == 0 && !x.Scenario.races().Search
+	healed := x.Healed
+	if undisturbed {
+		healed = 0
+	}
+	for i := range all {
+		switch v := &all[i]; {
+		case v.Check == "liveness":
+			w.FailIfBlocked(v, healed, x.Liveness)
+		case v.Check == "scripts" && undisturbed:
+			w.FailOnOwnTimeout(v)
+		}
+	}
+}
+
 const startupCaveat = "all faults ended before the first answer, so they tested only the start-up: start them later"
 
 // faultsPrecedeFirstAnswer reports whether the run had faults, and all ended before any request was answered.

@@ -70,16 +70,18 @@ func (c *client) disconnect() {
 	}
 }
 
+// exec sends a statement, and records it in the current execution.
 func (c *client) exec(sql string) ([]Result, error) {
 	line := len(c.current.log)
 	c.current.log = append(c.current.log, strings.Join(strings.Fields(sql), " "))
-	before := c.conn.Commit()
+	before, sent := c.conn.Commit(), c.Now()
 	results, err := c.conn.Exec(c.task, sql, c.timeout)
 	if after := c.conn.Commit(); after != before {
 		c.current.commit = after
 	}
 	if n := len(results); err != nil {
 		c.current.log[line] += " -- " + err.Error()
+		c.current.lastWait = time.Duration(c.Now() - sent)
 	} else if n > 0 && len(results[n-1].Rows) == 1 {
 		c.current.log[line] += " -- returned " + strings.Join(results[n-1].Rows[0], ", ")
 	}
@@ -254,6 +256,8 @@ func (c *client) execute(start driver.ScriptStart) bool {
 	case !c.isTransient(err) && !slices.ContainsFunc(w.failures, func(f failure) bool { return sameError(f.err, err) }):
 		w.failures = append(w.failures, failure{err, x})
 	}
+	x.err = err
+	x.endedLate = c.Done()
 	x.op.Text = strings.Join(x.log, "; ")
 	c.complete(x.op, err)
 	return err == nil

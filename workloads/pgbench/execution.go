@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"simulacrum/checker/history"
 	"simulacrum/workloads/driver"
@@ -17,6 +18,10 @@ type execution struct {
 	log    []string          // the statements and their results
 	commit history.Timestamp // the last one
 	sleeps []sleepPeriod     // of the last attempt, outside transactions
+
+	err       error         // of the last attempt
+	lastWait  time.Duration // for the last statement that failed
+	endedLate bool          // while the clients were stopping
 }
 
 // String returns the client, the script and its statements, on several lines.

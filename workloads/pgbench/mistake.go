@@ -63,14 +63,16 @@ func (w *Workload) mistake() *Error {
 		return nil
 	}
 	var first *Error
-	if slices.ContainsFunc(failures, func(f failure) bool { return !sameError(f.err, w.repeat(f)) }) || !errors.As(failures[0].err, &first) {
+	differs := func(f failure) bool { return !sameError(f.err, w.repeat(f, w.executionsBefore(f.x))) }
+	if slices.ContainsFunc(failures, differs) || !errors.As(failures[0].err, &first) {
 		return nil
 	}
 	return first
 }
 
-// repeat runs the script of a failure on a new reference, and returns its error there.
-func (w *Workload) repeat(f failure) error {
+// repeat runs the schema, the earlier executions and then the script of a failure on a new reference.
+// It returns the last error.
+func (w *Workload) repeat(f failure, earlier []*execution) error {
 	reference, err := w.cluster.OpenReference()
 	if err != nil {
 		return err
@@ -88,7 +90,7 @@ func (w *Workload) repeat(f failure) error {
 		}
 	}
 	clients := map[string]*referenceClient{} // only looked up
-	for _, x := range append(w.executionsBefore(f.x), f.x) {
+	for _, x := range append(earlier, f.x) {
 		c := clients[x.start.Client]
 		if c == nil {
 			if c, err = w.newReferenceClient(reference, x.start.Client); err != nil {
@@ -96,7 +98,7 @@ func (w *Workload) repeat(f failure) error {
 			}
 			clients[x.start.Client] = c
 		}
-		if x == f.x {
+		if x == f.x && !w.wasCanceled(x) { // a worse plan could cause a timeout
 			if err := c.DisableOptimizer(); err != nil {
 				return err
 			}
@@ -107,8 +109,11 @@ func (w *Workload) repeat(f failure) error {
 }
 
 // executionsBefore returns the executions that began before last ended and may have had an effect,
-// in the order in which they ended.
+// in the order in which they ended. last is nil for the schema.
 func (w *Workload) executionsBefore(last *execution) []*execution {
+	if last == nil {
+		return nil
+	}
 	before := slices.DeleteFunc(slices.Clone(w.executions), func(x *execution) bool {
 		return x == last || x.op.Call > last.op.Return || x.op.Outcome == history.Fail && x.commit.IsZero()
 	})
