@@ -270,13 +270,13 @@ func (f *Faults) LogCommit(r Request, rows map[string]txnlog.Row) (acknowledge f
 		Step: f.Namer.Step(r.Statements, r.FoundRows), Client: fmt.Sprintf("c%d", r.Conn), At: time.Duration(f.now()), Rows: rows,
 		Statements: slices.DeleteFunc(slices.Clone(r.Statements), func(s conn.Statement) bool { return s.Text == "" }),
 	}
-	counts := f.counts
-	for _, c := range counts {
-		c.log.Committed(commit)
+	var callbacks []func()
+	for _, c := range f.counts {
+		callbacks = append(callbacks, c.log.Committed(commit))
 	}
 	return func() {
-		for _, c := range counts {
-			c.log.Acknowledged(commit)
+		for _, callback := range callbacks {
+			callback()
 		}
 	}
 }

@@ -46,8 +46,8 @@ type Duplicate struct {
 // SameValues reports whether the repeated statements agree even in their times and UUIDs.
 func (d *Duplicate) SameValues() bool { return d.extended || d.First.exact == d.Second.exact }
 
-// Committed compares a commit with the suspects, and adds it to them until it is acknowledged.
-func (l *Log) Committed(c *Commit) {
+// Committed compares a commit with the suspects, and adds it to them until the caller calls acknowledge.
+func (l *Log) Committed(c *Commit) (acknowledge func()) {
 	for _, s := range l.recent {
 		s.noteLaterWrites(c)
 	}
@@ -57,7 +57,9 @@ func (l *Log) Committed(c *Commit) {
 			s.consider(l.compare(s, c))
 		}
 	}
-	l.suspects = append(l.suspects, &suspect{Commit: c, later: map[string]Write{}})
+	outstanding := &suspect{Commit: c, later: map[string]Write{}}
+	l.suspects = append(l.suspects, outstanding)
+	return func() { l.acknowledge(outstanding) }
 }
 
 // noteLaterWrites records which of the suspect's rows a later commit has written.
@@ -90,12 +92,11 @@ func (s *suspect) consider(d *Duplicate) {
 // maxRecent is the most commits that a retry of a whole request is expected to go back.
 const maxRecent = 16
 
-// Acknowledged records that the client has learned of a commit.
-func (l *Log) Acknowledged(c *Commit) {
-	i := slices.IndexFunc(l.suspects, func(s *suspect) bool { return s.Commit == c })
-	s := &suspect{Commit: c, acknowledged: true, later: l.suspects[i].later}
-	l.suspects = slices.Delete(l.suspects, i, i+1)
-	l.recent = slices.DeleteFunc(l.recent, func(older *suspect) bool { return older.exact == c.exact })
+// acknowledge records that the client has learned of a commit, so that no commit so far was its retry.
+func (l *Log) acknowledge(outstanding *suspect) {
+	l.suspects = slices.DeleteFunc(l.suspects, func(s *suspect) bool { return s == outstanding })
+	s := &suspect{Commit: outstanding.Commit, acknowledged: true, later: outstanding.later}
+	l.recent = slices.DeleteFunc(l.recent, func(older *suspect) bool { return older.exact == s.exact })
 	l.recent = append(l.recent[max(0, len(l.recent)+1-maxRecent):], s)
 }
 

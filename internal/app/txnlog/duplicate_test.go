@@ -51,9 +51,9 @@ func logOf(commits ...string) *Log {
 		if lost {
 			l.Interrupted()
 		}
-		l.Committed(c)
+		acknowledge := l.Committed(c)
 		if !lost {
-			l.Acknowledged(c)
+			acknowledge()
 		}
 	}
 	return l
