@@ -96,7 +96,7 @@ func TestWrongConstantsAndVersionsAreRefused(t *testing.T) {
 		{`drawn = {"main.retries" = 1}`, "do not list"},
 		{`versions = [{since = "v1"}]`, "no exact version"},
 		{`library = "example.test/lib@latest"`, "exact version"},
-		{"library = 'example.test/lib@v1.0.0'\nversions = [{since = '1.0'}]", "not the version of a release"},
+		{"library = 'example.test/lib@v1.0.0'\nversions = [{since = '1.0'}]", "not a version"},
 		{"library = 'example.test/lib@v1.0.0'\nversions = [{since = 'v2', before = 'v1'}]", "the lower one"},
 	} {
 		err := With(simtest.Systems{}).Check(run.Request{Scenario: constantsScenario(t, c[0]), Seed: 1})
@@ -143,11 +143,29 @@ func TestShrinkRestoresConstants(t *testing.T) {
 }
 
 func TestCompareVersionsAsSemver(t *testing.T) {
-	for _, version := range []string{"", "v1.2.3", "v1.10.0", "v1.2.3-rc.1", "v2.0.0+incompatible", "v1.2.4-0.20260101000000-0123456789ab"} {
-		for _, bound := range []string{"v1", "v1.2", "v1.2.3", "v1.2.4", "v1.9", "v2"} {
+	for _, version := range []string{"", "v1.2.3", "v1.10.0", "v1.2.3-rc.1", "v1.2.3-rc.2", "v2.0.0+incompatible", "v1.2.4-0.20260101000000-0123456789ab"} {
+		for _, bound := range []string{"v1", "v1.2", "v1.2.3", "v1.2.4", "v1.9", "v2", "v1.2.3-rc", "v1.2.3-rc.1", "v1.2.3-rc.10", "v1.2.3-9", "v1.2.3-beta.2"} {
 			if got, want := compareVersions(version, bound), semver.Compare(version, bound); got != want {
 				t.Errorf("compareVersions(%q, %q) = %d, want %d", version, bound, got, want)
 			}
+		}
+	}
+}
+
+func TestVersionBounds(t *testing.T) {
+	for _, c := range []struct{ since, before, includes, excludes string }{
+		{"", "v0.0.0", "v0.0.0-20260101000000-0123456789ab", "v0.0.0"},
+		{"v3.6", "v3.6.0-rc.10", "v3.6.0-rc.2", "v3.6.0-rc.10"},
+		{"v3.6.0-rc.1", "v3.6.0", "v3.6.0-rc.1", "v3.6.0-alpha.3"},
+		// These are refused.
+		{since: "v3.06"}, {since: "v3.6.0-rc.01"}, {since: "v3.6-rc.1"}, {before: "v0"}, {since: "v3.6.0-rc.1", before: "v3.6"},
+	} {
+		v := VersionSettings{Since: c.since, Before: c.before}
+		err := (&Program{Package: "example.test/server@v1.0.0", Versions: []VersionSettings{v}}).checkVersions()
+		if (err == nil) != (c.includes != "") {
+			t.Errorf("%+v: got the error %v", c, err)
+		} else if err == nil && (!v.includes(c.includes) || v.includes(c.excludes)) {
+			t.Errorf("%+v: matches the wrong versions", c)
 		}
 	}
 }

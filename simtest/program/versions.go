@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"simulacrum/simtest/spec"
@@ -23,40 +23,67 @@ type VersionSettings struct {
 	Constants map[string]Values `toml:"constants,omitempty"`
 }
 
-// includes reports whether the settings apply to a version. A bound without a patch number, such as
-// v3.6, counts the release candidates of v3.6.0 as v3.6.
+// includes reports whether the settings apply to a version.
 func (v VersionSettings) includes(version string) bool {
-	reaches := func(bound string) bool {
-		return compareVersions(version, bound) >= 0 || strings.HasPrefix(version, bound+".")
-	}
+	reaches := func(bound string) bool { return compareVersions(version, lowestVersion(bound)) >= 0 }
 	return (v.Since == "" || reaches(v.Since)) && (v.Before == "" || !reaches(v.Before))
+}
+
+// lowestVersion returns the first version that reaches a bound. A bound without a patch number, such
+// as v3.6, includes the prereleases of v3.6.0.
+func lowestVersion(bound string) string {
+	if isExact(bound) {
+		return bound
+	}
+	return bound + "-0"
 }
 
 // isExact reports whether a version always names the same source.
 func isExact(version string) bool { return exactVersion.MatchString(version) }
 
-// Package semver would add a module to the command that its users' go.sum files lack.
-var (
-	exactVersion = regexp.MustCompile(`^v\d+\.\d+\.\d+(-[\w.-]+)?(\+[\w.-]+)?$`)
-	versionBound = regexp.MustCompile(`^v\d+(\.\d+){0,2}$`)
+// Parts of a semantic version. Numbers have no leading zeros.
+const (
+	versionNumber  = `(0|[1-9]\d*)`
+	prereleasePart = `(` + versionNumber + `|\d*[A-Za-z-][\dA-Za-z-]*)`
+	fullVersion    = `v` + versionNumber + `(\.` + versionNumber + `){2}(-` + prereleasePart + `(\.` + prereleasePart + `)*)?`
 )
 
-// compareVersions compares a version with a bound. A prerelease precedes its release.
-func compareVersions(version, bound string) int {
-	numbers := func(text string) []int {
-		all := make([]int, 3) // omitted numbers are 0
-		for i, part := range strings.SplitN(strings.TrimPrefix(text, "v"), ".", len(all)) {
-			all[i], _ = strconv.Atoi(part) // checkVersions refuses other texts
+// Package semver would add a module to the command that its users' go.sum files lack.
+var (
+	exactVersion = regexp.MustCompile(`^` + fullVersion + `(\+[\w.-]+)?$`)
+	versionBound = regexp.MustCompile(`^(v` + versionNumber + `(\.` + versionNumber + `)?|` + fullVersion + `)$`)
+)
+
+// compareVersions compares two versions or bounds by the rules of semantic versioning.
+func compareVersions(a, b string) int {
+	aNumbers, aPrerelease := splitVersion(a)
+	bNumbers, bPrerelease := splitVersion(b)
+	prereleaseOrder := slices.CompareFunc(aPrerelease, bPrerelease, compareVersionParts)
+	if aPrerelease == nil || bPrerelease == nil { // a release follows its prereleases
+		prereleaseOrder = -prereleaseOrder
+	}
+	return cmp.Or(slices.CompareFunc(aNumbers, bNumbers, compareVersionParts), prereleaseOrder)
+}
+
+// splitVersion returns the three numbers of a version, of which omitted ones are 0, and the parts of its prerelease.
+func splitVersion(version string) (numbers, prerelease []string) {
+	version, _, _ = strings.Cut(strings.TrimPrefix(version, "v"), "+")
+	release, suffix, isPrerelease := strings.Cut(version, "-")
+	if isPrerelease {
+		prerelease = strings.Split(suffix, ".")
+	}
+	return strings.Split(release+".0.0", ".")[:3], prerelease
+}
+
+// compareVersionParts orders numbers of any length by value, and before all other texts.
+func compareVersionParts(a, b string) int {
+	digits := func(part string) int {
+		if strings.Trim(part, "0123456789") != "" {
+			return math.MaxInt
 		}
-		return all
+		return len(part)
 	}
-	version, _, _ = strings.Cut(version, "+")
-	release, _, isPrerelease := strings.Cut(version, "-")
-	order := slices.Compare(numbers(release), numbers(bound))
-	if order == 0 && isPrerelease {
-		return -1
-	}
-	return order
+	return cmp.Or(cmp.Compare(digits(a), digits(b)), cmp.Compare(a, b))
 }
 
 // version returns the version of the program's library, or else of its package, or "".
@@ -112,14 +139,15 @@ func (p *Program) checkVersions() error {
 	for _, v := range p.Versions {
 		for _, bound := range []string{v.Since, v.Before} {
 			if bound != "" && !versionBound.MatchString(bound) {
-				return fmt.Errorf(`versions: %q is not the version of a release: write it as "v3.6" or "v3.5.8"`, bound)
+				return fmt.Errorf(`versions: %q is not a version: write it without leading zeros, as "v3.6", "v3.5.8" or "v3.6.0-rc.1"`, bound)
 			}
 		}
+		since := cmp.Or(v.Since, "v0")
 		switch {
 		case v.Since == "" && v.Before == "":
 			return errors.New("versions: set since or before in each entry")
-		case v.Before != "" && compareVersions(v.Since, v.Before) >= 0:
-			return fmt.Errorf("versions: none is since %s and before %s: make since the lower one", v.Since, v.Before)
+		case v.Before != "" && compareVersions(lowestVersion(since), lowestVersion(v.Before)) >= 0:
+			return fmt.Errorf("versions: none is since %s and before %s: make since the lower one", since, v.Before)
 		}
 	}
 	return nil
