@@ -247,7 +247,8 @@ func (p *operatorProcess) runFinal(checks func(env.Task)) {
 	// a few others, and a step may overrun by two attempts.
 	const otherSteps = 2
 	steps := time.Duration((otherSteps + len(p.Operations)) * (1 + len(p.run.Topology.All())))
-	p.run.While(p.run.Sim.Now().Add(steps*(p.run.Liveness+2*p.run.Settle)), func() bool { return !done })
+	limit := steps*(p.run.Liveness+2*p.run.Settle) + 2*maxKeepAliveWait // catch-up is checked twice
+	p.run.While(p.run.Sim.Now().Add(limit), func() bool { return !done })
 }
 
 // finish makes the final checks, after the clients have stopped. It omits the operations after a

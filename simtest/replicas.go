@@ -97,24 +97,30 @@ var errNotCompared = errors.New("the final states of the replicas were not all c
 
 // awaitCatchUp waits until all members have reached the highest positions so far, and their digests
 // have been compared there. The targets are fixed first, because a system may write by itself.
+// Half-open connections can extend the wait.
 func (r *replicaCheck) awaitCatchUp(t env.Task) {
 	if r.operator.isStuck() {
 		return
 	}
 	r.operator.client.purpose = history.ForFinalCheck
 	var targets []replicas.Sample
-	err := r.operator.retry(t, func() error {
+	check := func() error {
 		members := r.sampleMembers(t)
 		if len(targets) == 0 {
 			targets = r.ledger.Highest()
 		}
 		r.checked = len(members)
 		return r.checkProgress(members, targets)
-	})
+	}
+	err := r.operator.retry(t, check)
+	event := r.sim().Events()
+	if isLag(err) {
+		err = r.retryAfterKeepAlives(t, check, err)
+	}
 	if errors.Is(err, errNotCompared) {
 		r.warnings = append(r.warnings, err.Error())
 	} else {
-		r.lag, r.lagEvent = err, r.sim().Events()
+		r.lag, r.lagEvent = err, event
 	}
 }
 

@@ -74,7 +74,7 @@ func (n *ports) bind(f *file, at place) errno {
 	return 0
 }
 
-// dial makes f a TCP connection.
+// dial makes f a TCP connection, with the options that it already has.
 func (g *guest) dial(f *file, from, to place) errno {
 	if from.port != 0 && g.net.find(from) != nil && !f.reusesPort() {
 		return eADDRINUSE
@@ -84,6 +84,7 @@ func (g *guest) dial(f *file, from, to place) errno {
 		return g.unreachable(to)
 	}
 	f.kind, f.conn = stream, c
+	f.applyKeepAlive()
 	return 0
 }
 

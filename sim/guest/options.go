@@ -20,7 +20,12 @@ const (
 	optionReuseAddress = levelSocket | 2
 	optionType         = levelSocket | 3
 	optionError        = levelSocket | 4
+	optionKeepAlive    = levelSocket | 9
 	optionReusePort    = levelSocket | 15
+	optionKeepIdle     = levelTCP | 4
+	optionKeepInterval = levelTCP | 5
+	optionKeepCount    = levelTCP | 6
+	optionUserTimeout  = levelTCP | 18
 	optionPacketInfo   = levelIP | 8
 	optionReceiveTTL   = levelIP | 12
 	optionPacketInfo6  = levelIPv6 | 49
@@ -35,17 +40,20 @@ func (o socketOption) String() string { return fmt.Sprintf("%d of level %d", uin
 func (o socketOption) initial() (value uint32, ok bool) {
 	switch o {
 	case optionReuseAddress, optionReusePort, optionPacketInfo, optionReceiveTTL, optionPacketInfo6, optionReceiveHops,
-		levelSocket | 9, levelSocket | 12, // SO_KEEPALIVE, SO_PRIORITY
+		optionKeepAlive, optionUserTimeout,
+		levelSocket | 12,            // SO_PRIORITY
 		levelIP | 1, levelIPv6 | 67, // IP_TOS, IPV6_TCLASS
-		levelTCP | 3, levelTCP | 9, levelTCP | 18, // TCP_CORK, TCP_DEFER_ACCEPT, TCP_USER_TIMEOUT
+		levelTCP | 3, levelTCP | 9, // TCP_CORK, TCP_DEFER_ACCEPT
 		levelTCP | 23, levelTCP | 25, levelTCP | 30: // TCP_FASTOPEN, TCP_NOTSENT_LOWAT, TCP_FASTOPEN_CONNECT
 		return 0, true
 	case levelTCP | 1, levelTCP | 12, levelIP | 10, levelIPv6 | 23: // TCP_NODELAY, TCP_QUICKACK, IP_MTU_DISCOVER, IPV6_MTU_DISCOVER
 		return 1, true
-	case levelTCP | 4, levelTCP | 5: // TCP_KEEPIDLE and TCP_KEEPINTVL, as package net sets them
-		return 15, true
-	case levelTCP | 6: // TCP_KEEPCNT
-		return 9, true
+	case optionKeepIdle:
+		return defaultKeepIdle, true
+	case optionKeepInterval:
+		return defaultKeepInterval, true
+	case optionKeepCount:
+		return defaultKeepCount, true
 	case levelSocket | 7, levelSocket | 8: // SO_SNDBUF, SO_RCVBUF
 		return socketBuffer, true
 	}
@@ -91,10 +99,15 @@ func sockOption(g *guest, m api.Memory, a []uint64) errno {
 	case option>>32 == levelIPv6>>32 && f.kind == datagrams && !f.socket.address.covers(localhost6()):
 		return eNOPROTOOPT
 	case settable:
+		value := binary.LittleEndian.Uint32(view(m, a[4], 4))
+		if !option.accepts(value) {
+			return eINVAL
+		}
 		if f.options == nil {
 			f.options = map[socketOption]uint32{}
 		}
-		f.options[option] = binary.LittleEndian.Uint32(view(m, a[4], 4))
+		f.options[option] = value
+		f.applyKeepAlive()
 		return 0
 	}
 	return g.unsupported("socket option " + option.String())

@@ -31,6 +31,9 @@ type Conn struct {
 	listed   bool
 	out      stream
 
+	lastHeard sim.Time   // when the peer's last data or acknowledgement arrived
+	keepAlive *keepAlive // nil: no probes
+
 	// Of the dialer, until its dial is answered.
 	dialTimeout sim.EventID
 	synRTO      time.Duration
@@ -128,11 +131,12 @@ func (ep *Endpoint) offer(dialer *Conn) {
 	c.out.pushFront(n.segment(&c.out, synack, packetSize))
 }
 
-// established is the arrival of the answer to a dial.
+// established opens the connection when the answer to its dial arrives.
 func (c *Conn) established() {
 	c.cancelDial()
 	c.state = open
 	c.out.pump()
+	c.resumeKeepAlive()
 }
 
 // Send implements env.Conn. A message beyond env.MaxFrame is not sent, and gives
@@ -259,6 +263,7 @@ func (c *Conn) Close() {
 	was := c.state
 	c.state = closed
 	c.cancelDial()
+	c.stopKeepAlive()
 	if was == open {
 		c.out.push(c.net.segment(&c.out, fin, packetSize))
 	} else {
@@ -293,10 +298,11 @@ func (c *Conn) fail(err error) {
 	c.tell(err)
 }
 
-// tell has the handler know, once.
+// tell closes this end, and notifies its handler.
 func (c *Conn) tell(err error) {
 	c.state = closed
 	c.cancelDial()
+	c.stopKeepAlive()
 	c.retire()
 	c.ep.account()
 	c.handler.Closed(c, err)

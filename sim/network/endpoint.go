@@ -63,6 +63,7 @@ func (ep *Endpoint) died() {
 			continue
 		}
 		c.peer.out.receiverDied()
+		c.peer.resumeKeepAlive()
 		if !ep.silent && c.state <= open {
 			n.reset(ep.node, c.peer, nil)
 		}

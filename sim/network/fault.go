@@ -129,6 +129,7 @@ func (n *Network) Degrade(from, to []string, f LinkFault) Effect {
 func (n *Network) start(f fault) {
 	n.faults = append(n.faults, f)
 	n.changed()
+	n.resumeKeepAlives()
 }
 
 func (n *Network) heal(f fault) {

@@ -21,6 +21,9 @@ type Network struct {
 	epoch   uint64  // changes with faults, so that links look at them again
 	blocked []*link // links that keep something back
 
+	probers          []*node  // that have enabled keep-alives
+	lastProbeFailure sim.Time // see HalfOpen
+
 	free   []*segment // for reuse: in its stride, sending allocates nothing
 	stats  Totals
 	labels map[string]*Traffic // looked up; listed sorted

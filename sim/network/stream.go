@@ -189,8 +189,8 @@ func (s *segment) landed() {
 	}
 }
 
-// deliver hands the first segment to the receiver. Everything is in order before
-// its code is called: the call may not return.
+// deliver passes the first segment to the receiver. It updates all state first, because
+// the receiver's handler may not return.
 func (st *stream) deliver() {
 	n, to := st.net, st.to
 	s := st.head
@@ -207,6 +207,10 @@ func (st *stream) deliver() {
 	st.sequence++
 	n.sim.Note("net", to.id, s.digest(st.sequence))
 	st.askForAck()
+	to.lastHeard = n.sim.Now()
+	if !st.noAck {
+		st.from.lastHeard = n.sim.Now()
+	}
 	if st.unsent != nil {
 		st.openAt = n.sim.Now().Add(to.out.link.base)
 		st.pump()
@@ -442,10 +446,13 @@ func (st *stream) clear() {
 	}
 }
 
-// discard ends the stream: nothing more will leave it.
+// discard drops all segments and ends the stream, without notifying the receiver.
 func (st *stream) discard() {
 	st.clear()
 	st.end()
+	if st.to != nil {
+		st.to.resumeKeepAlive()
+	}
 }
 
 func (st *stream) end() {

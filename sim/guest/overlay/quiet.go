@@ -17,7 +17,7 @@ const (
 // hookFiles returns a file that declares the scheduler's functions for each package that calls them.
 func hookFiles() map[string][]byte {
 	files := map[string][]byte{}
-	for pkg := range strings.FieldsSeq("fmt internal/runtime/maps internal/sync log log/slog os sync sync/atomic testing time") {
+	for pkg := range strings.FieldsSeq("fmt internal/runtime/maps internal/sync log log/slog net os sync sync/atomic testing time") {
 		text := fmt.Appendf(nil, "package %s\n\nimport _ \"unsafe\"\n", path.Base(pkg))
 		for hook := range strings.FieldsSeq("simPoint simStepDone simMute simUnmute simBeginOutput simEndOutput") {
 			text = fmt.Appendf(text, "\n//go:linkname %[1]s runtime.%[1]s\nfunc %[1]s()\n", hook)
