@@ -99,6 +99,8 @@ type controlBlock struct {
 	// These are 0 for a module whose runtime does not call machine.
 	quiet    uint64 // the offset in a g of the word that is not 0 during output
 	switches uint64 // the address of simSwitches
+
+	clock *sharedClock // nil for a module whose runtime does not call share_clock
 }
 
 // attach(*control block) gives the runtime its schedule.

@@ -76,6 +76,7 @@ func own() []hostCall {
 		{"deadlocked", "", deadlocked},
 		{"layout", "ii", layout},
 		{"machine", "i", attachMachine},
+		{"share_clock", "i", shareClock},
 		{"test_clue", "iii", testClue},
 		{"test_failing", "", testFailing},
 		{"race_attach", "i", raceAttach},
@@ -173,11 +174,15 @@ func (g *guest) isFree(c *linkedCall, a []uint64) bool {
 	return c.readsClock && a[1] == freeReading || g.isQuiet()
 }
 
-// call makes a host call, counts it towards the machine's work, and leaves its result in a[0].
+// call makes a host call, counts it towards the machine's work, and leaves its result in a[0]. It also
+// updates the clock that the runtime reads between calls.
 func (c *linkedCall) call(g *guest, m api.Memory, a []uint64) {
 	for narrow := c.narrow; narrow != 0; narrow &= narrow - 1 {
 		i := bits.TrailingZeros32(narrow)
 		a[i] = uint64(uint32(a[i])) // the upper half is anything
+	}
+	if clock := g.control.clock; clock != nil {
+		clock.collect(g, m)
 	}
 	if g.races != nil {
 		g.races.drain(m)
@@ -191,6 +196,9 @@ func (c *linkedCall) call(g *guest, m api.Memory, a []uint64) {
 	g.inHost = true
 	a[0] = uint64(c.fn(g, m, a))
 	g.inHost = false
+	if clock := g.control.clock; clock != nil {
+		clock.publish(g, m)
+	}
 }
 
 // flatMemory is the part of api.Memory that host calls use, for an engine whose memory is a slice.

@@ -54,13 +54,19 @@ func (f atomicFunc) file() string {
 // call returns a call of the renamed assembly function.
 func (f atomicFunc) call() string { return fmt.Sprintf("sim%s(%s)", f.name(), f.args) }
 
-// wrapper returns a function that has a scheduling point before the operation.
+// wrapper returns a function that has a scheduling point before the operation. With one thread, plain
+// statements are atomic. It is not inlined, since its callers would then be too large to inline.
 func (f atomicFunc) wrapper() string {
-	call := f.call()
-	if f.op != "Store" {
-		call = "return " + call
-	}
-	return fmt.Sprintf("func %s%s { simPoint(); %s }\n", f.name(), f.signature, call)
+	body := map[string]string{
+		"Load":           "return *addr",
+		"Store":          "*addr = val",
+		"Swap":           "old = *addr; *addr = new; return old",
+		"CompareAndSwap": "if *addr != old { return false }; *addr = new; return true",
+		"Add":            "*addr += delta; return *addr",
+		"And":            "old = *addr; *addr &= mask; return old",
+		"Or":             "old = *addr; *addr |= mask; return old",
+	}[f.op]
+	return fmt.Sprintf("//go:noinline\nfunc %s%s { simPoint(); %s }\n", f.name(), f.signature, body)
 }
 
 // wrap renames the assembly function, so that a wrapper can take its name.

@@ -35,7 +35,7 @@ func Source() fs.FS { return added }
 
 // edits returns the changes to the standard library, for all releases.
 func edits() []edit {
-	return slices.Concat(systemEdits(), schedulerEdits(), signalEdits(), handlerEdits(), []edit{
+	return slices.Concat(systemEdits(), schedulerEdits(), signalEdits(), handlerEdits(), speedEdits(), []edit{
 		replace("net/net_fake.go", "\tif raddr != nil && ctrlCtxFn != nil {\n\t\treturn nil, os.NewSyscallError(\"socket\", syscall.ENOTSUP)\n\t}\n",
 			"\tif family != syscall.AF_UNIX {\n\t\treturn simSocket(ctx, net, family, sotype, ipv6only, laddr, raddr, ctrlCtxFn)\n\t}\n"+
 				"\tif err := simUnixNames(laddr, raddr); err != nil {\n\t\treturn nil, err\n\t}\n"),

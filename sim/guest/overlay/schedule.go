@@ -67,10 +67,13 @@ func randomEdits() []edit {
 }
 
 // clockEdits let the program's readings of the clock take time, but not those of the runtime, which
-// reads it at random for its statistics.
+// reads it at random for its statistics. Most readings need no host call.
 func clockEdits() []edit {
 	return []edit{
 		replace("runtime/os_wasip1.go", "clock_time_get(clockMonotonic, 0,", "clock_time_get(clockMonotonic, simFreeReading,"),
+		prepend("runtime/os_wasip1.go", "nanotime1", "if simClock.limit != 0 { return simClock.mono.current }"),
+		prepend("runtime/os_wasip1.go", "walltime1",
+			"if simAdvanceClock() { now := uint64(simClock.wall.current); return int64(now / 1e9), int32(now % 1e9) }"),
 		replace("runtime/time.go", "now = nanotime()\n\t}\n\twhen := now + ns", "now = simReadClock()\n\t}\n\twhen := now + ns"),
 		replace("runtime/timestub.go", "nsec, nanotime()", "nsec, simReadClock()"),
 		replace("runtime/time.go", "\treturn nanotime()\n", "\treturn simReadClock()\n"),
@@ -90,16 +93,33 @@ func processorEdits() []edit {
 	}
 }
 
+// mutexLock replaces Mutex.Lock. Half of a server's steps are those of mutexes, so Lock and Unlock
+// bypass package atomic unless the race detector needs it.
+const mutexLock = `func (m *Mutex) Lock() {
+	if race.Enabled {
+		m.lock()
+	} else {
+		simPoint()
+		if m.state == 0 {
+			m.state = mutexLocked
+		} else {
+			m.lockSlow()
+		}
+	}
+	m.owner = simGoroutine()
+}
+`
+
 // lockEdits record which goroutines hold and await each mutex, so that the host can find deadlocks.
 func lockEdits() []edit {
 	const mutex, locked = "internal/sync/mutex.go", "simReadLocked(uintptr(unsafe.Pointer(rw)))\n"
 	return []edit{
 		prepend(mutex, "Mutex", "owner uint32"),
 		rename(mutex, "Mutex.Lock", "lock"),
-		declare(mutex, "func (m *Mutex) Lock() {\n\tm.lock()\n\tm.owner = simGoroutine()\n}\n"),
+		declare(mutex, mutexLock),
 		rename(mutex, "Mutex.TryLock", "tryLock"),
 		declare(mutex, "func (m *Mutex) TryLock() bool {\n\tif !m.tryLock() {\n\t\treturn false\n\t}\n\tm.owner = simGoroutine()\n\treturn true\n}\n"),
-		prepend(mutex, "Mutex.Unlock", "m.owner = 0"),
+		prepend(mutex, "Mutex.Unlock", "m.owner = 0; if !race.Enabled { simPoint(); m.state -= mutexLocked; if m.state != 0 { m.unlockSlow(m.state) }; return }"),
 		after("sync/rwmutex.go", "\t\truntime_SemacquireRWMutexR(&rw.readerSem, false, 0)\n\t}\n", locked),
 		after("sync/rwmutex.go", "\t\tif rw.readerCount.CompareAndSwap(c, c+1) {\n", locked),
 		prepend("sync/rwmutex.go", "RWMutex.RUnlock", "simReadUnlocked(uintptr(unsafe.Pointer(rw)))"),
