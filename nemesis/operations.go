@@ -69,6 +69,15 @@ func (topo Topology) operationOf(f Fault) (Operation, bool) {
 	return Operation{}, false
 }
 
+// FamilyOf returns the family in which the system draws a kind. That is Operations for those that it
+// declares, although the database has some of them in other families.
+func (topo Topology) FamilyOf(k Kind) Family {
+	if topo.declares(k) {
+		return Operations
+	}
+	return k.Family()
+}
+
 // declares reports whether the system has an operation of a kind.
 func (topo Topology) declares(k Kind) bool {
 	return slices.ContainsFunc(topo.Operations, func(op Operation) bool { return op.Kind() == k })

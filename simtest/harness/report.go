@@ -117,7 +117,7 @@ func (o *Outcome) page(q run.Request, out *run.Result) *report.Report {
 // reportFaults returns the faults that began, as a report shows them.
 func (o *Outcome) reportFaults() (faults []report.Fault) {
 	for _, f := range o.StartedFaults() {
-		shown := report.Fault{Line: f.Fault.Unmarked().String(), Kind: f.Fault.Kind.String(), Family: f.Fault.Kind.Family().String(), Effects: f.Count, Nothing: f.Nothing}
+		shown := report.Fault{Line: f.Fault.Unmarked().String(), Kind: f.Fault.Kind.String(), Family: o.Topology.FamilyOf(f.Fault.Kind).String(), Effects: f.Count, Nothing: f.Nothing}
 		shown.Cut = f.Cut(o.Topology, o.Healed)
 		shown.Harmless = !o.mayHinder(f)
 		for _, each := range f.Each() {

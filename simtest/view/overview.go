@@ -93,7 +93,7 @@ func (rec *recording) overview() overview {
 		v.Machines = append(v.Machines, machine{p.Name, p.Region, p.Zone, p.Program, i < nodes, i >= len(all)-len(o.Topology.Clients)})
 	}
 	for i, f := range o.Faults {
-		shown := fault{Text: f.Fault.Unmarked().String(), Kind: f.Fault.Kind.String(), Family: f.Fault.Kind.Family().String(), Planned: i < len(o.Plan.Faults), Nothing: f.Nothing}
+		shown := fault{Text: f.Fault.Unmarked().String(), Kind: f.Fault.Kind.String(), Family: o.Topology.FamilyOf(f.Fault.Kind).String(), Planned: i < len(o.Plan.Faults), Nothing: f.Nothing}
 		for _, each := range f.Each() {
 			shown.Spans = append(shown.Spans, faultSpan{each.Start, each.End, each.Struck(o.Topology)})
 		}
