@@ -60,8 +60,8 @@ func (g *guest) goroutines() []Goroutine {
 			continue
 		}
 		if r.ID != 1 {
-			if frames, _, ok := t.frames(t.uint64(at + field(controlCreator))); ok {
-				r.Creator = frames[0]
+			if f := t.frameAt(t.uint64(at + field(controlCreator))); f.ok {
+				r.Creator = f.calls[0]
 			}
 			if strings.HasPrefix(r.Creator, "runtime.") {
 				continue

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"simulacrum/checker/history"
 	"simulacrum/simtest"
@@ -61,16 +62,21 @@ func (e *events) fail(err error) {
 	e.client.Fatal(err)
 }
 
-// event is a line, of either kind.
+// event is a line, of either kind. The tags spare the decoder a second search without regard to case.
 type event struct {
-	Begin, End *int64
-	Node, Kind string
-	Actions    []struct {
-		F, Key      string
-		Arg, Expect json.RawMessage
-	}
-	Outcome, Error string
-	Results        []json.RawMessage
+	Begin   *int64 `json:"begin"`
+	End     *int64 `json:"end"`
+	Node    string `json:"node"`
+	Kind    string `json:"kind"`
+	Actions []struct {
+		F      string          `json:"f"`
+		Key    string          `json:"key"`
+		Arg    json.RawMessage `json:"arg"`
+		Expect json.RawMessage `json:"expect"`
+	} `json:"actions"`
+	Outcome string            `json:"outcome"`
+	Error   string            `json:"error"`
+	Results []json.RawMessage `json:"results"`
 }
 
 // decode parses a line. A new decoder for each would cost more than the parsing.
@@ -169,6 +175,9 @@ func value(text json.RawMessage) (history.Value, error) {
 	if v, ok := plainIntegers(text); ok {
 		return v, nil
 	}
+	if v, ok := plainRows(text); ok {
+		return v, nil
+	}
 	var list []int64
 	switch {
 	case len(text) == 0:
@@ -192,6 +201,9 @@ func plainIntegers(text []byte) (history.Value, bool) {
 		n, err := strconv.ParseInt(string(text), 10, 64)
 		return history.Int(n), err == nil
 	}
+	if text[len(text)-1] != ']' { // plainRows has cut a nested list
+		return history.Value{}, false
+	}
 	list := make([]int64, 0, bytes.Count(text, []byte(","))+1)
 	for element := range bytes.SplitSeq(text[1:len(text)-1], []byte(",")) {
 		n, err := strconv.ParseInt(string(element), 10, 64)
@@ -201,6 +213,28 @@ func plainIntegers(text []byte) (history.Value, bool) {
 		list = append(list, n)
 	}
 	return history.List(list...), true
+}
+
+// plainRows is like plainIntegers for rows whose keys need no decoding.
+func plainRows(text []byte) (history.Value, bool) {
+	rest, hasStart := bytes.CutPrefix(text, []byte(`{"rows":[["`))
+	rest, hasEnd := bytes.CutSuffix(rest, []byte(`]]}`))
+	if !hasStart || !hasEnd || bytes.IndexByte(rest, '\\') >= 0 || !utf8.Valid(rest) {
+		return history.Value{}, false
+	}
+	var all []history.Row
+	for more := true; more; {
+		key, afterKey, _ := bytes.Cut(rest, []byte(`"`))
+		var numbers []byte
+		numbers, rest, more = bytes.Cut(afterKey, []byte(`],["`))
+		numbers, hasComma := bytes.CutPrefix(numbers, []byte(","))
+		v, ok := plainIntegers(numbers)
+		if !hasComma || !ok {
+			return history.Value{}, false
+		}
+		all = append(all, history.Row{Key: string(key), Value: v})
+	}
+	return history.Rows(all...), true
 }
 
 // rows reads {"rows": [["key", value], ...]}.
