@@ -8,24 +8,35 @@ import (
 	"simulacrum/sim/env"
 )
 
-// replicatedPlans returns the plans of some seeds for three guests, two spares and an operator.
-func replicatedPlans() (all []*Plan, topo Topology) {
-	topo = Topology{Nodes: nine().Nodes[:3], Spares: nine().Nodes[3:5], Operations: []Operation{
+// replicatedBounds returns the bounds for three guests, two spares and an operator.
+func replicatedBounds() Bounds {
+	topo := Topology{Nodes: nine().Nodes[:3], Spares: nine().Nodes[3:5], Operations: []Operation{
 		{Name: "add-node"}, {Name: "promote", After: "add-node"}, {Name: "decommission"}, {Name: "leader-transfer"}, {Name: "compact"},
 	}}
-	b := Bounds{
+	return Bounds{
 		From: time.Second, To: 20 * time.Second, Strength: 3, Lease: 3 * time.Second, Election: time.Second,
 		Families: []Family{Process, Network, Disk, Operations}, Probes: []env.Probe{"role: leader"},
 		Guests: true, Replicated: true, Damage: []string{"*.blk"}, Model: Model{Topology: topo, Groups: topo.ProgramGroups(), MaxOffset: time.Second},
 	}
+}
+
+// replicatedPlans returns the plans of some seeds within replicatedBounds.
+func replicatedPlans() (all []*Plan, topo Topology) {
+	b := replicatedBounds()
 	for seed := range uint64(200) {
 		all = append(all, Swarm(stream(seed), b))
 	}
-	return all, topo
+	return all, b.Model.Topology
 }
 
 func TestDrawnFaultsRespectMembers(t *testing.T) {
 	plans, topo := replicatedPlans()
+	// Few seeds mix the families, so this adds some that do.
+	for seed := range uint64(60) {
+		b := replicatedBounds()
+		b.Kinds = []Kind{SlowCPU, AddNode, Decommission}
+		plans = append(plans, Swarm(stream(seed), b))
+	}
 	onSpares := 0
 	for _, p := range plans {
 		if _, err := planOf(t, p.String()).Check(topo); err != nil {

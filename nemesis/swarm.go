@@ -65,9 +65,8 @@ type Bounds struct {
 	Model Model
 }
 
-// Swarm draws a plan. Each seed has some of the allowed families on, some of the
-// kinds of each, and each at a rate of its own: a run with everything on finds
-// less than many runs with a few things each.
+// Swarm draws a plan. Each seed uses only some of the allowed faults, because many runs with a few
+// kinds each find more than runs with all kinds.
 func Swarm(rng *rand.Rand, b Bounds) *Plan {
 	g := newSwarm(rng, b)
 	if b.To <= b.From || len(b.Model.Topology.Nodes) == 0 {
@@ -77,11 +76,27 @@ func Swarm(rng *rand.Rand, b Bounds) *Plan {
 	g.memberChanges()
 	g.damagedFiles()
 	initial := g.snapshot()
+	if g.hasThemes() {
+		g.drawTheme(initial)
+	} else {
+		g.mixedFaults(initial)
+		g.takeovers(initial)
+		g.operations()
+	}
+	g.applications()
+	g.lostCommitResponses(initial)
+	g.plan.Sort()
+	return g.plan
+}
+
+// mixedFaults draws some of the allowed families, some kinds of each, and a rate for each family.
+// For guests, it may return to the state initial and draw aimed faults instead.
+func (g *swarm) mixedFaults(initial swarm) {
 	g.sectorFaults() // first, because few disks can be lost
-	on := subset(g.Rand, slices.DeleteFunc(slices.Clone(b.Families), func(family Family) bool {
-		return b.Kinds != nil && !slices.ContainsFunc(b.Kinds, func(k Kind) bool { return k.DrawnIn(family) })
+	on := subset(g.Rand, slices.DeleteFunc(slices.Clone(g.Families), func(family Family) bool {
+		return g.Kinds != nil && !slices.ContainsFunc(g.Kinds, func(k Kind) bool { return k.DrawnIn(family) })
 	}), 2)
-	g.atProbes = len(b.Probes) > 0 && g.one(2)
+	g.atProbes = len(g.Probes) > 0 && g.one(2)
 	if g.one(2) {
 		g.prey = g.node()
 	}
@@ -97,12 +112,6 @@ func Swarm(rng *rand.Rand, b Bounds) *Plan {
 	g.precise()
 	g.guestFaults(initial)
 	g.powerLossesAtEachProbe(initial)
-	g.takeovers(initial)
-	g.operations()
-	g.applications()
-	g.lostCommitResponses(initial)
-	g.plan.Sort()
-	return g.plan
 }
 
 // newSwarm returns a swarm whose plan has the given faults.
