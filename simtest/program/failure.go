@@ -16,11 +16,18 @@ import (
 // allowedFailures are the failures that a scenario declares to be expected.
 type allowedFailures struct {
 	statuses []int
+	exitLine *regexp.Regexp // nil: any last line
 	panics   *regexp.Regexp // nil: none
 	races    *regexp.Regexp // nil: none
 	leaks    *regexp.Regexp // nil: none
 }
 
+// allowsExit reports whether a program may exit with a status after this last line of output.
+func (a allowedFailures) allowsExit(status int, line string) bool {
+	return slices.Contains(a.statuses, status) && (a.exitLine == nil || a.exitLine.MatchString(line))
+}
+
+// parseAllowedFailures returns the failures that a program's keys allow.
 func parseAllowedFailures(spec *Program) (a allowedFailures, err error) {
 	for _, status := range spec.AllowExit {
 		if status < 1 || status > 255 {
@@ -28,6 +35,14 @@ func parseAllowedFailures(spec *Program) (a allowedFailures, err error) {
 		}
 	}
 	a.statuses = spec.AllowExit
+	if spec.AllowExitAfter != "" {
+		if len(a.statuses) == 0 {
+			return a, fmt.Errorf("allow-exit-after = %q limits allow-exit, which is empty: add allow-exit = [1]", spec.AllowExitAfter)
+		}
+		if a.exitLine, err = regexp.Compile(spec.AllowExitAfter); err != nil {
+			return a, fmt.Errorf("allow-exit-after: %w", err)
+		}
+	}
 	if spec.AllowPanic != "" {
 		if a.panics, err = regexp.Compile(spec.AllowPanic); err != nil {
 			return a, fmt.Errorf("allow-panic: %w", err)
@@ -110,7 +125,8 @@ func (d *failureDetector) exited(exit *guest.Exit) {
 	reason, stack := runtimeFailure(string(d.tail))
 	panicked, allowed := reason != "", d.panicAllowed(reason)
 	if !panicked {
-		reason, allowed = lastLine(string(d.tail)), slices.Contains(d.allowed.statuses, exit.Code)
+		reason = lastLine(string(d.tail))
+		allowed = d.allowed.allowsExit(exit.Code, reason)
 	}
 	// A fault alone explains nothing: most broken invariants are detected during one. The
 	// program must also name a network error as its reason.
@@ -130,7 +146,11 @@ func (d *failureDetector) exited(exit *guest.Exit) {
 		if reason != "" {
 			summary += ": " + reason
 		}
-		d.report(fmt.Sprintf("%s (if that is expected, set allow-exit = [%d])", summary, exit.Code), "")
+		remedy := fmt.Sprintf("set allow-exit = [%d]", exit.Code)
+		if slices.Contains(d.allowed.statuses, exit.Code) {
+			remedy = "extend allow-exit-after"
+		}
+		d.report(fmt.Sprintf("%s (if that is expected, %s)", summary, remedy), "")
 	}
 }
 

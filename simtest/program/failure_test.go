@@ -42,6 +42,10 @@ func TestProgramFailures(t *testing.T) {
 	http2 := handler
 	http2.Args = []string{"http2"}
 	allowExit := func(p Program, status int) Program { p.AllowExit = []int{status}; return p }
+	allowAfter := func(p Program, pattern string) Program {
+		p.AllowExitAfter = pattern
+		return allowExit(p, 1)
+	}
 	allowPanic := func(p Program, pattern string) Program { p.AllowPanic = pattern; return p }
 	for _, c := range []struct {
 		name           string
@@ -50,6 +54,8 @@ func TestProgramFailures(t *testing.T) {
 	}{
 		{"exit", failingFile(fatal), "log is corrupt", ""},
 		{"allowed exit", failingFile(allowExit(fatal, 1)), "", ""},
+		{"allowed last line", failingFile(allowAfter(fatal, "corrupt")), "", ""},
+		{"another last line is allowed", failingFile(allowAfter(fatal, "shutting down")), "extend allow-exit-after", ""},
 		{"another status is allowed", failingFile(allowExit(fatal, 3)), "exited with status 1", ""},
 		{"unrelated fault", failingFile(fatal, pause), "exited with status 1", ""},
 		{"network error after a fault", failingFile(refused, pause), "", ""},

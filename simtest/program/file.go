@@ -101,6 +101,8 @@ type Program struct {
 	// AllowExit lists failure statuses with which the program may exit. Any other is a violation,
 	// unless a fault explains it.
 	AllowExit []int `toml:"allow-exit,omitempty" effect:"event"`
+	// AllowExitAfter limits AllowExit to the exits whose last line of output matches this regular expression.
+	AllowExitAfter string `toml:"allow-exit-after,omitempty" effect:"event"`
 	// AllowPanic is a regular expression for the messages of panics that are not violations.
 	AllowPanic string `toml:"allow-panic,omitempty" effect:"event"`
 	// AllowLeak is a regular expression for the stacks of goroutines that may be blocked for ever.

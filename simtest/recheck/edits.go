@@ -132,7 +132,7 @@ func (c *Case) followEdits(o *original) {
 
 // toleranceKeys lists the settings that can make a check accept a failure.
 var toleranceKeys = map[string][]string{
-	"panics":         {"program.allow-exit", "program.allow-panic"},
+	"panics":         {"program.allow-exit", "program.allow-exit-after", "program.allow-panic"},
 	"goroutines":     {"program.allow-leak"},
 	"data-races":     {"program.allow-race"},
 	"scripts":        {"workload.pgbench.allow-errors"},
@@ -142,6 +142,8 @@ var toleranceKeys = map[string][]string{
 	"watch-delivery": {"checks.grace"},
 	"lease-expiry":   {"checks.grace"},
 	"lease-ttl":      {"checks.drift"},
+	"register":       {"client.no-effect"},
+	"porcupine":      {"client.no-effect"},
 }
 
 // tolerances returns the keys of a difference that set a tolerance of one of the checks.
