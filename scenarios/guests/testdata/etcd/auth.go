@@ -21,6 +21,7 @@ const (
 var firstKey, endKey = []byte("a"), []byte("x")
 
 // exercisePermissions enables authentication, and then grants and revokes access to further keys.
+// It does not return.
 func exercisePermissions() {
 	for _, name := range []string{rootUser, appUser} {
 		administer((*node).UserAdd, &pb.AuthUserAddRequest{Name: name, Password: password})
@@ -30,17 +31,27 @@ func exercisePermissions() {
 	grantAccess(firstKey, endKey)
 	administer((*node).AuthEnable, &pb.AuthEnableRequest{})
 	log.Print("authentication is enabled")
-	repeat(4*time.Second, func() {
+	for {
 		key := append([]byte("z/"), uniqueValue()...)
 		checkAccess(key, false)
 		attempts := grantAccess(key, nil)
-		checkAccess(key, true)
+		keepCheckingAccess(key, true)
 		// An earlier attempt to grant may still take effect after the revocation.
 		if attempts == 1 {
 			administer((*node).RoleRevokePermission, &pb.AuthRoleRevokePermissionRequest{Role: appUser, Key: key})
-			checkAccess(key, false)
+			keepCheckingAccess(key, false)
 		}
-	})
+	}
+}
+
+// keepCheckingAccess checks a permission for some seconds, so that it also asks the members that
+// missed the change or have restarted since.
+func keepCheckingAccess(key []byte, allowed bool) {
+	end := time.Now().Add(pick(2*time.Second, 6*time.Second))
+	for time.Now().Before(end) {
+		checkAccess(key, allowed)
+		time.Sleep(timeout / 2)
+	}
 }
 
 func grantAccess(key, end []byte) (attempts int) {

@@ -42,8 +42,10 @@ type attempt struct {
 	refusal error // nil: it may take effect
 }
 
+// newKVWorkload draws the options of a client. Historical reads in transactions are rare, because
+// they soon make the members of many versions diverge, which hides all later failures.
 func newKVWorkload(m *mirror) *kvWorkload {
-	w := &kvWorkload{mirror: m, prefix: fmt.Sprintf("m/%d/", unique()), largeValues: oneIn(4), historicalTxns: oneIn(10), acknowledged: map[int64]bool{}}
+	w := &kvWorkload{mirror: m, prefix: fmt.Sprintf("m/%d/", unique()), largeValues: oneIn(4), historicalTxns: oneIn(25), acknowledged: map[int64]bool{}}
 	log.Printf("prefix %s, large values: %t, historical reads in transactions: %t", w.prefix, w.largeValues, w.historicalTxns)
 	m.onChange = func(revision int64) {
 		// The event can arrive before the response to its request.

@@ -12,13 +12,19 @@ import (
 
 const leasedPrefix = "held/"
 
+// minTTL is the shortest lease that etcd grants with its default election timeout, in seconds.
+const minTTL = 2
+
+// retryPause keeps a client from spinning while members refuse connections.
+const retryPause = 200 * time.Millisecond
+
 // newestLease is the lease that this client was granted last. Other workloads attach keys to it too.
 var newestLease atomic.Int64
 
 // holdLease takes a lease and attaches keys to it. It keeps the lease alive for a while, at times
 // too late, and then revokes or abandons it.
 func holdLease() {
-	id, ttl := unique(), 2+rand.Int64N(2) // seconds; 2 is the least with the default election timeout
+	id, ttl := unique(), minTTL+rand.Int64N(2)
 	if grant(anyNode(), id, ttl) != nil {
 		return
 	}
@@ -38,13 +44,46 @@ func holdLease() {
 		case oneIn(8):
 			inspect(anyNode(), id, ttl)
 		}
-		if gone := keepAlive(anyNode(), id); gone {
+		if gone, _ := keepAlive(anyNode(), id); gone {
 			return
 		}
 	}
 	if oneIn(3) {
 		revoke(anyNode(), id)
 	}
+}
+
+// holdSession keeps a lease alive for as long as it can, as the holder of a lock does. Like etcd's
+// client library, it stays with one member until a renewal fails.
+func holdSession() {
+	n, id := anyNode(), unique()
+	if grant(n, id, minTTL) != nil {
+		return
+	}
+	attach(n, id)
+	for {
+		gone, err := keepAlive(n, id)
+		switch {
+		case gone:
+			return
+		case err != nil:
+			n = anyNode()
+			time.Sleep(retryPause)
+		default:
+			time.Sleep(minTTL * time.Second / 3)
+		}
+	}
+}
+
+// abandonLease leaves a key to expire. The other workloads may renew or revoke all their leases,
+// and the check of expiry would then have nothing to judge.
+func abandonLease() {
+	n, id := anyNode(), unique()
+	for grant(n, id, minTTL) != nil {
+		time.Sleep(retryPause)
+		n, id = anyNode(), unique()
+	}
+	attach(n, id)
 }
 
 func grant(n *node, id, ttl int64) error {
@@ -54,8 +93,9 @@ func grant(n *node, id, ttl int64) error {
 	})
 }
 
-func keepAlive(n *node, id int64) (gone bool) {
-	_ = record(n, "keep-alive", []action{{"w", "lease/ids", id}}, func(ctx context.Context) ([]any, error) {
+// keepAlive renews a lease, and reports whether it has ended.
+func keepAlive(n *node, id int64) (gone bool, err error) {
+	err = record(n, "keep-alive", []action{{"w", "lease/ids", id}}, func(ctx context.Context) ([]any, error) {
 		stream, err := n.LeaseKeepAlive(n.withToken(ctx))
 		if err != nil {
 			return nil, err
@@ -70,7 +110,7 @@ func keepAlive(n *node, id int64) (gone bool) {
 		}
 		return []any{1000 * response.GetTTL()}, err
 	})
-	return gone
+	return gone, err
 }
 
 func inspect(n *node, id, ttl int64) {

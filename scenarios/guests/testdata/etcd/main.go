@@ -51,6 +51,8 @@ func runClient(id int64) {
 	go repeat(400*time.Millisecond, changePlainKeys)
 	go watchPlainKeys()
 	go repeat(500*time.Millisecond, holdLease)
+	go repeat(500*time.Millisecond, holdSession)
+	go repeat(5*time.Second, abandonLease)
 	go repeat(500*time.Millisecond, readLeasedKeys)
 
 	m := newMirror()
@@ -63,7 +65,7 @@ func runClient(id int64) {
 	if !oneIn(3) {
 		go repeat(pick(500*time.Millisecond, 3*time.Second), kv.compact)
 	}
-	if id == 1 && oneIn(3) {
+	if id == 1 && oneIn(2) {
 		go exercisePermissions()
 	}
 	go repeat(300*time.Millisecond, func() { runWatchStream(kv, 600*time.Millisecond) })

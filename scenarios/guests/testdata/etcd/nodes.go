@@ -72,7 +72,11 @@ func anyNode() *node { return anyNodeAs(appUser) }
 
 func anyNodeAs(user string) *node { return connect(pick(*voters.Load()...), user) }
 
-// discoverVoters updates the members to which requests go.
+// wasVoter has the IDs of all voters that discoverVoters has seen.
+var wasVoter = map[uint64]bool{}
+
+// discoverVoters updates the members to which requests go. etcd has no request that demotes a
+// voter, so it also checks that none has become a learner.
 func discoverVoters() {
 	list, err := anyNode().MemberList(context.Background(), &pb.MemberListRequest{Linearizable: true})
 	if err != nil {
@@ -80,7 +84,11 @@ func discoverVoters() {
 	}
 	var names []string
 	for _, m := range list.Members {
+		if m.IsLearner && wasVoter[m.ID] {
+			violation("a voter becomes a learner", "%s in %v", m.Name, list)
+		}
 		if m.Name != "" && !m.IsLearner {
+			wasVoter[m.ID] = true
 			names = append(names, m.Name)
 		}
 	}

@@ -86,14 +86,19 @@ func promoteMember(c call) error {
 	return err
 }
 
+// removeMember removes a member, unless it is one of two voters. etcd documents that as unsafe: if
+// the other voter fails meanwhile, it may never have a quorum again.
 func removeMember(c call) error {
-	m, _, err := c.member()
-	if errors.Is(err, errNoMember) {
+	m, all, err := c.member()
+	switch {
+	case errors.Is(err, errNoMember):
 		return nil
+	case err != nil:
+		return err
+	case !m.IsLearner && len(slices.DeleteFunc(all, (*pb.Member).GetIsLearner)) == 2:
+		return errors.New("one of two voters cannot be removed safely")
 	}
-	if err == nil {
-		_, err = c.via.MemberRemove(c.ctx, &pb.MemberRemoveRequest{ID: m.ID})
-	}
+	_, err = c.via.MemberRemove(c.ctx, &pb.MemberRemoveRequest{ID: m.ID})
 	return err
 }
 

@@ -17,6 +17,22 @@ const (
 	logPrefix    = logStream + "."
 )
 
+// logOnlyDescription is the log's description in a run without other streams.
+const logOnlyDescription = "the only stream"
+
+// learnWorkload waits until the log exists, and sets logOnly from its description.
+func learnWorkload() {
+	for {
+		info, err := anyNode().api("STREAM.INFO."+logStream, nil)
+		if err == nil {
+			logOnly.Store(string(info.Config["description"]) == strconv.Quote(logOnlyDescription))
+			return
+		}
+		time.Sleep(200 * time.Millisecond)
+	}
+}
+
+// createLog draws the workload of the run, and creates the log and sometimes its mirror.
 func createLog() {
 	for !connect(founders[0], appUser).IsConnected() {
 		time.Sleep(100 * time.Millisecond)
@@ -26,8 +42,12 @@ func createLog() {
 	if connect(founders[0], appUser).since(12) {
 		config["allow_atomic"] = true
 	}
+	alone := rand.IntN(5) < 2
+	if alone {
+		config["description"] = logOnlyDescription
+	}
 	create("STREAM.CREATE."+logStream, config)
-	if oneIn(3) {
+	if !alone && oneIn(3) {
 		mirror := streamConfig(mirrorStream)
 		delete(mirror, "subjects")
 		mirror["mirror"] = object{"name": logStream}
@@ -116,6 +136,22 @@ func followLog() {
 		}
 		reached, _ := readLog(anyNode(), after, read)
 		seen = max(seen, reached)
+	})
+}
+
+// pollLog reads new messages one by one, and an old one from any replica. It creates no consumer.
+func pollLog() {
+	seen := int64(0)
+	repeat(400*time.Millisecond, func() {
+		n := anyNode()
+		_, _ = readLog(n, rand.Int64N(seen+1), getDirectly)
+		for {
+			reached, _ := readLog(n, seen, getDirectly)
+			if reached <= seen {
+				return
+			}
+			seen = reached
+		}
 	})
 }
 

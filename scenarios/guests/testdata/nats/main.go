@@ -4,8 +4,8 @@
 //	nats operator ADDRESS NODE,NODE...
 //
 // All clients append to one stream and read it back, for the model watch: a message's sequence is
-// its revision. Each client also owns a stream that removes messages, either a table or a queue.
-// It checks that stream against a ledger, and reports differences as failed assertions.
+// its revision. In most runs, each client also owns a stream that removes messages, either a table
+// or a queue. It checks that stream against a ledger, and reports differences as failed assertions.
 //
 // JetStream does not promise that a read is fresh. So each check judges a response by the
 // sequences in it, and never by its time.
@@ -28,6 +28,10 @@ import (
 // timeout limits a request. It is shorter than an election, so that clients soon try another server.
 const timeout = time.Second
 
+// logOnly limits a run to one stream without consumers. The cluster's metadata then stays idle, so
+// no later change repairs it, and all faults meet the same stream.
+var logOnly atomic.Bool
+
 var lastUnique atomic.Int64
 
 func main() {
@@ -37,6 +41,7 @@ func main() {
 	}
 	founders = strings.Split(os.Args[3], ",")
 	if os.Args[1] == "operator" {
+		go learnWorkload()
 		log.Fatal(serveOperator(os.Args[2]))
 	}
 	id, err := strconv.ParseInt(os.Args[2], 10, 64)
@@ -46,6 +51,14 @@ func main() {
 	lastUnique.Store((id*1000 + rand.Int64N(1000)) * 1_000_000)
 	if id == 1 {
 		createLog()
+	}
+	learnWorkload()
+	go repeat(pick(150*time.Millisecond, 400*time.Millisecond), appendToLog)
+	if logOnly.Load() {
+		pollLog()
+		return
+	}
+	if id == 1 {
 		go runTable()
 	} else {
 		go runQueue()
@@ -53,8 +66,15 @@ func main() {
 	if oneIn(3) {
 		go repeat(3*time.Second, createAndDeleteStream)
 	}
-	go repeat(pick(150*time.Millisecond, 400*time.Millisecond), appendToLog)
 	followLog()
+}
+
+// streams returns the streams that must exist at the end of a run.
+func streams() []string {
+	if logOnly.Load() {
+		return []string{logStream}
+	}
+	return []string{logStream, tableStream, queueStream}
 }
 
 // repeat calls step for ever, with random pauses of the given mean.

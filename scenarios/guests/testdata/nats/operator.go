@@ -36,7 +36,7 @@ func serveOperator(address string) error {
 	return http.ListenAndServe(address, nil)
 }
 
-func anyStream() string { return pick(logStream, logStream, tableStream, queueStream) }
+func anyStream() string { return pick(append(streams(), logStream)...) }
 
 // operate makes a call of the API that changes the cluster, and logs it.
 func operate(n *node, call string, body object) error {
@@ -47,7 +47,7 @@ func operate(n *node, call string, body object) error {
 
 // transferStreams makes the leader of each stream step down. JetStream chooses the successor.
 func transferStreams(c call) (err error) {
-	for _, stream := range []string{logStream, tableStream, queueStream} {
+	for _, stream := range streams() {
 		err = errors.Join(err, operate(connect(c.via, appUser), "STREAM.LEADER.STEPDOWN."+stream, nil))
 	}
 	return err
@@ -107,7 +107,7 @@ func removeServer(c call) error {
 		if err := requireSpare(c.via); err != nil {
 			return err
 		}
-		if err := beginChange(c.via, c.node, logStream, tableStream, queueStream); err != nil {
+		if err := beginChange(c.via, c.node, streams()...); err != nil {
 			return err
 		}
 		removing.Store(c.node, true)
@@ -243,7 +243,7 @@ func readAndCompare(c call) error {
 	if err != nil {
 		return err
 	}
-	for _, stream := range []string{logStream, tableStream, queueStream} {
+	for _, stream := range streams() {
 		info, err := connect(c.node, appUser).api("STREAM.INFO."+stream, nil)
 		if err != nil {
 			return fmt.Errorf("%s: %w", stream, err)
