@@ -121,6 +121,7 @@ func TestRetriesAreJudgedByEvidence(t *testing.T) {
 	}{
 		{"hidden increment", script("retry " + hidden), []string{lost}, run.ExitOK, "applied its change"},
 		{"lookup", script("do "+insert) + " || " + script("assert SELECT count(*) = 2 FROM t"), []string{"-fault=cut before commit 1"}, run.ExitSafety, "(error reached the caller)"},
+		{"staged row", script("retry " + insert + "; DELETE FROM t"), []string{lost, "-findings"}, run.ExitOK, ": ok"},
 		{"first run differs", eventInRuns("2|3"), []string{lost, "-findings"}, run.ExitOK, "varies without faults"},
 		{"runs vary", eventInRuns("2|5"), []string{lost, "-findings"}, run.ExitUnknown, "seed the suite's random numbers"},
 		{"DDL without effect", script("retry CREATE TABLE IF NOT EXISTS t (); " + insert), []string{"-each-commit", "-findings"}, run.ExitSafety, "-ddl -fault"},

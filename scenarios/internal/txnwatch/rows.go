@@ -51,6 +51,10 @@ func (x *Txn) WrittenRows(namer *txnlog.Namer) map[string]txnlog.Row {
 		if w.Undone || !x.recorder.isRowKey(key) {
 			continue
 		}
+		if w.Delete && rows[w.Key].Write == txnlog.Inserted { // the row has existed only within the transaction
+			delete(rows, w.Key)
+			continue
+		}
 		id := string(keys.IndexOf(key))
 		if tables[id] == nil {
 			tables[id] = newTable(id, x.recorder.TableOf(x.Gateway, key))
