@@ -121,3 +121,13 @@ func TestAllowedFailureIsNotGone(t *testing.T) {
 		}
 	}
 }
+
+// An edit that can hide the failure from its check must not count as a fix.
+func TestEditsThatTolerateAFailure(t *testing.T) {
+	for key, check := range map[string]string{"client.no-effect": "register", "program.allow-exit-after": "panics"} {
+		edit := difference{key, reflect.ValueOf("refused"), reflect.ValueOf(".*")}
+		if got := edit.tolerances([]string{check}); len(got) != 1 {
+			t.Errorf("an edit of %s gives the tolerances %v for %s, want that key", key, got, check)
+		}
+	}
+}

@@ -57,14 +57,15 @@ func (m *machine) pushedTxns() *kv.PushedTxns {
 	return pushed
 }
 
+// describeOptions formats each option by itself, because a nested pointer would print as an address.
 func describeOptions(o mvcc.ReadOptions) string {
 	reader := "no transaction"
 	if t := o.Txn; t != nil {
 		reader = fmt.Sprintf("txn %d epoch %d seq %d", t.ID[0], t.Epoch, t.Sequence)
 	}
-	pushed := o.Pushed
-	o.Txn, o.Pushed = nil, nil // a nested pointer would print as an address
-	return fmt.Sprintf("%s, pushed %v, %+v", reader, pushed, o)
+	locks := fmt.Sprintf("lock %v, skip locked %t, locked in memory %v, max locks %d", o.Lock, o.SkipLocked, o.Skips, o.MaxLocks)
+	versions := fmt.Sprintf("uncertainty %v, fail on more recent %t, committed %t, provisional %t", o.Uncertainty, o.FailOnMoreRecent, o.Committed, o.Provisional)
+	return fmt.Sprintf("%s, pushed %v, %s, %s", reader, o.Pushed, locks, versions)
 }
 
 // get checks a point read, and for a transaction also the history of the row.

@@ -10,7 +10,7 @@ import (
 
 // This file judges by their values the overwrites that the text of their statements leaves in doubt.
 
-// doubt says why an overwrite may be a lost update, and how the user can rule that out.
+// doubt is the reason why an overwrite may be a lost update, with a way to rule that out.
 type doubt string
 
 const (

@@ -43,7 +43,7 @@ func (s Step) source() string {
 	return ""
 }
 
-// Lookup says whether a program has found out that its interrupted commit was rolled back.
+// Lookup classifies how a program has checked the outcome of a commit that was rolled back.
 type Lookup uint8
 
 const (

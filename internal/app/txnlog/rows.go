@@ -111,7 +111,7 @@ func isRegenerated(a, b string, elapsed time.Duration) bool {
 }
 
 // isSameChange reports whether two changes of a value add the same amounts or the same text. Values
-// that are drawn anew for each attempt, such as tokens, do not.
+// that are drawn again for each attempt, such as tokens, do not.
 func isSameChange(before1, after1, before2, after2 string) bool {
 	first := describeChange(before1, after1)
 	return first != "" && first == describeChange(before2, after2)
