@@ -196,8 +196,12 @@ func (c *section[P]) system(sc *spec.Scenario, folder string) (*simtest.System, 
 	return s, nil
 }
 
-// newSystem returns the system that runs the programs of sc. It does not set the system's scenario.
+// newSystem returns the system that runs the programs of sc, and refuses choices that it could not
+// follow. It does not set the system's scenario.
 func newSystem(sc *spec.Scenario, programs []*Program, client *Requests, checks Checks, folder string, hasClients, hasDatabase bool) (*simtest.System, error) {
+	if err := checkChoices(sc, programs); err != nil {
+		return nil, err
+	}
 	all, err := newParts(programs, folder)
 	if err != nil {
 		return nil, err
