@@ -68,6 +68,7 @@ func (r request) equal(other request) bool {
 }
 
 // likelyCause returns the cause for two sequences that differ in their first requests. One may be empty.
+// Requests from the same source lines count as one call.
 func likelyCause(a, b []request) string {
 	if len(a) == 0 || len(b) > 0 && b[0].at < a[0].at {
 		a, b = b, a
@@ -76,7 +77,7 @@ func likelyCause(a, b []request) string {
 	if len(b) == 0 || first.at < b[0].at {
 		// Only one execution has sent a request at this time. Without a timer, the two have reacted
 		// differently to the same response.
-		postponed := len(b) > 0 && b[0].byTimer && slices.Equal(b[0].callers, first.callers)
+		postponed := len(b) > 0 && b[0].byTimer && b[0].callers.SameLines(first.callers)
 		if first.byTimer || postponed {
 			return causeTimer
 		}
@@ -88,7 +89,7 @@ func likelyCause(a, b []request) string {
 		return causeOrder
 	case race.Fingerprint(first.statement) == race.Fingerprint(b[0].statement):
 		return causeValue
-	case slices.Equal(first.callers, b[0].callers):
+	case first.callers.SameLines(b[0].callers):
 		return causeLoop
 	}
 	return causeOrder

@@ -111,12 +111,25 @@ func (c Callers) InTestGoroutine() bool {
 	return entry >= 0 && runtime.FuncForPC(c[entry]-1).Name() == "testing.tRunner"
 }
 
-// String returns the frames in the form of Stack.
-func (c Callers) String() string {
-	var frames []string
+// SameLines reports whether two stacks have the same source lines. Their addresses may still differ,
+// because the compiler copies the code of each function that it inlines.
+func (c Callers) SameLines(other Callers) bool {
+	return slices.EqualFunc(c.frames(), other.frames(), func(a, b runtime.Frame) bool { return a.File == b.File && a.Line == b.Line })
+}
+
+func (c Callers) frames() (frames []runtime.Frame) {
 	for all, more := runtime.CallersFrames(c), len(c) > 0; more; {
 		var f runtime.Frame
 		f, more = all.Next()
+		frames = append(frames, f)
+	}
+	return frames
+}
+
+// String returns the application's frames in the form of Stack.
+func (c Callers) String() string {
+	var frames []string
+	for _, f := range c.frames() {
 		frames = appendFrame(frames, f.Function, fmt.Sprintf("%s:%d", f.File, f.Line))
 	}
 	return formatFrames(frames)
