@@ -298,7 +298,7 @@ func (c *Conn) fail(err error) {
 	c.tell(err)
 }
 
-// tell closes this end, and notifies its handler.
+// The handler is notified last, after this end has closed and its timers have stopped.
 func (c *Conn) tell(err error) {
 	c.state = closed
 	c.cancelDial()

@@ -26,7 +26,7 @@ type keepAlive struct {
 }
 
 // SetKeepAlive replaces the connection's keep-alive settings. A probe ends the connection with
-// env.ErrReset if the peer's host no longer knows it. Unanswered probes end it with env.ErrUnreachable.
+// env.ErrReset if the peer's host has no state for it. Unanswered probes end it with env.ErrUnreachable.
 func (c *Conn) SetKeepAlive(config KeepAlive) {
 	unchanged := c.keepAlive != nil && c.keepAlive.KeepAlive == config
 	if unchanged || c.settled() {
@@ -49,7 +49,7 @@ func (c *Conn) SetKeepAlive(config KeepAlive) {
 }
 
 // HalfOpen returns when keep-alives last ended a connection, or 0. It also reports whether a probe is
-// due before a deadline on a connection that the peer's host no longer knows.
+// due before a deadline on a connection for which the peer's host has no state.
 func (n *Network) HalfOpen(deadline sim.Time) (lastEnded sim.Time, pending bool) {
 	for _, d := range n.probers {
 		for _, c := range d.ep.conns {

@@ -50,7 +50,7 @@ type evidence struct {
 }
 
 // newEvidence returns the evidence against a rate of the failure o, or nil unless that rate is above
-// zero. isWaived reports whether a circumstance or a doubt no longer applies.
+// zero. isWaived reports whether a circumstance or a doubt is exempt.
 func newEvidence(o *spec.Origin, r *spec.Rate, isWaived func(name string) bool) *evidence {
 	if r == nil || r.Failed == 0 {
 		return nil

@@ -78,7 +78,7 @@ func subjectOf(ba *kv.BatchRequest) kv.TxnID {
 	return kv.TxnID{}
 }
 
-// noteOutcomes records an event for each of the changed records that is no longer pending.
+// noteOutcomes records an event for each of the changed records that is staging, committed or aborted.
 func (r *evalHistory) noteOutcomes(records []*kv.Txn) {
 	for _, t := range records {
 		switch t.Status {
