@@ -52,6 +52,7 @@ func TestApply(t *testing.T) {
 func TestParseErrors(t *testing.T) {
 	const head = "id: X\nrule: r\nscenarios: s\n\n"
 	for _, c := range []struct{ name, text, err string }{
+		{"unknown harm", "id: X\nharms: users\n", `p:2: harms is clients, operations or checks, not "users"`},
 		{"unknown key", "id: X\nrules: r\n", `p:2: unknown key "rules"`},
 		{"no id", "rule: r\nscenarios: s\n\n", "the header has no id"},
 		{"no scenario", "id: X\nrule: r\n\n--- a/x\n+++ b/x\n@@ -1 +1 @@\n-b\n+c\n", "names no scenarios"},

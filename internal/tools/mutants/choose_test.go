@@ -23,7 +23,7 @@ func TestScenariosFromCoverage(t *testing.T) {
 	l := newLab(t, "id: A\nrule: r\n\n--- a/db/rows/rows.go\n+++ b/db/rows/rows.go\n@@ -14 +14 @@\n-\treturn seed > 0\n+\treturn seed != 3\n")
 	l.module = copyFakeModule(t, "../coverage/testdata/fake")
 	readme := filepath.Join(l.dir, "README.md")
-	if err := writeFile(readme, []byte(tableHead+"\n|---|\n")); err != nil {
+	if err := writeFile(readme, []byte(harm("").tableHead()+"\n|---|\n")); err != nil {
 		t.Fatal(err)
 	}
 	code, out, errs := l.run("-table", readme)

@@ -18,13 +18,21 @@ func (s Score) cost() time.Duration {
 	return blocks[len(blocks)/2].CPU
 }
 
-// printMedianCost prints the median processor time to detection over the mutants that were swept.
-// One that no sweep caught counts as slower than all others.
+// printMedianCost prints a summary of the sweeps for each harm.
 func printMedianCost(w io.Writer, scores []Score) {
+	printGroupCost(w, scores, "")
+	for _, h := range harms {
+		printGroupCost(w, scores, h)
+	}
+}
+
+// printGroupCost prints the median processor time to detection of the swept mutants with one harm.
+// One that no sweep caught counts as slower than all others.
+func printGroupCost(w io.Writer, scores []Score, h harm) {
 	var costs []time.Duration
 	swept := 0
 	for _, s := range scores {
-		if s.Control || len(s.Blocks) == 0 {
+		if s.Harms != h || s.Control || len(s.Blocks) == 0 {
 			continue
 		}
 		if swept++; s.Caught() {
@@ -38,5 +46,5 @@ func printMedianCost(w io.Writer, scores []Score) {
 	if slices.Sort(costs); swept/2 < len(costs) {
 		median = costs[swept/2].Round(100 * time.Millisecond).String()
 	}
-	fmt.Fprintf(w, "\nsweeps detected %d of %d mutants; median processor time to detection: %s\n", len(costs), swept, median)
+	fmt.Fprintf(w, "\nsweeps detected %d of %d %s; median processor time to detection: %s\n", len(costs), swept, h.group(), median)
 }

@@ -40,6 +40,7 @@
 //
 //	id: M11
 //	rule: only the current leaseholder mutates
+//	harms: clients                   (only for past bugs: clients, operations or checks)
 //	scenarios: leases, register      (optional in db; all: as for simulate)
 //	checks: linearizable             (expected to notice; none: any may)
 //	tests: ./db/sql/row -run TestX   (expected to fail; any number, with or without scenarios)

@@ -30,7 +30,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	f := flag.NewFlagSet("mutants", flag.ContinueOnError)
 	f.SetOutput(stderr)
 	f.StringVar(&dir, "dir", "", "folder of patch `files` (required without -auto)")
-	f.StringVar(&only, "only", "", "measure only these `ids`, separated by commas; M* is all that begin with M")
+	f.StringVar(&only, "only", "", "measure only these `ids`, separated by commas; M* is all that begin with M; first-half and second-half divide the bugs that harm clients")
 	f.BoolVar(&c.SweepsOnly, "sweeps-only", false, "leave out the tests that patches name, and the patches without scenarios; with -recheck, only look for the failures to keep")
 	f.BoolVar(&c.TestsOnly, "tests-only", false, "run only the tests that patches name, and leave out the patches without tests")
 	f.DurationVar(&c.Budget, "budget", 0, "processor `time` after which a block ends without a catch (default: no limit; 5m with -auto)")
@@ -198,7 +198,7 @@ func measurePatches(c Config, dir, only string, explain bool, stdout io.Writer) 
 	return measureExplain(c, dir, mutants, stdout)
 }
 
-// selectMutants returns the mutants that match the patterns of -only, or all if it is empty.
+// selectMutants returns the mutants that match the patterns or halves of -only, or all if it is empty.
 // origin names them in an error.
 func selectMutants(mutants []Mutant, only, origin string) ([]Mutant, error) {
 	if only == "" {
@@ -208,7 +208,7 @@ func selectMutants(mutants []Mutant, only, origin string) ([]Mutant, error) {
 	for _, id := range fields(only) {
 		matching := slices.DeleteFunc(slices.Clone(mutants), func(m Mutant) bool {
 			matches, _ := path.Match(strings.ToUpper(id), strings.ToUpper(m.ID))
-			return !matches
+			return !matches && id != m.half()
 		})
 		if len(matching) == 0 {
 			return nil, fmt.Errorf("-only %s: no patch in %s has this id", id, origin)

@@ -15,6 +15,7 @@ import (
 type Mutant struct {
 	File      string // where it was read from
 	ID, Rule  string
+	Harms     harm
 	Scenarios []string // swept in turn, seed by seed; "all": those of the binary
 	Checks    []string // those expected to notice; empty: any
 	Tests     []TestRun
@@ -120,6 +121,10 @@ func (p *parser) field(m *Mutant, key, value string) error {
 		m.ID = value
 	case "rule":
 		m.Rule = value
+	case "harms":
+		if err := m.Harms.set(value); err != nil {
+			return p.Errorf("%v", err)
+		}
 	case "scenarios":
 		m.Scenarios = fields(value)
 	case "checks":
@@ -137,7 +142,7 @@ func (p *parser) field(m *Mutant, key, value string) error {
 		}
 	case "note":
 	default:
-		return p.Errorf("unknown key %q; known are id, rule, scenarios, checks, tests, control and note", key)
+		return p.Errorf("unknown key %q; known are id, rule, harms, scenarios, checks, tests, control and note", key)
 	}
 	return nil
 }

@@ -8,40 +8,34 @@ import (
 	"time"
 )
 
-// UpdateTable writes what was measured into the table of a document in Markdown: the rows
-// whose first cell is a mutant's id are replaced, in their place, and those of mutants that have
-// none yet are put where the order of ids wants them. What could not be measured keeps its row.
+// UpdateTable writes the scores into a Markdown document, which has one table for each harm, ordered
+// by ID. A mutant that could not be measured keeps its row.
 func UpdateTable(name string, scores []Score) error {
 	text, err := os.ReadFile(name)
 	if err != nil {
 		return err
 	}
 	lines := strings.Split(string(text), "\n")
-	from := slices.Index(lines, tableHead)
-	if from < 0 || from+1 >= len(lines) {
-		return fmt.Errorf("%s has no table that begins with %q", name, tableHead)
-	}
-	from += 2
-	to := from
-	for to < len(lines) && strings.HasPrefix(lines[to], "|") {
-		to++
-	}
-	rows := slices.Clone(lines[from:to])
 	for _, s := range scores {
 		if s.Broken != nil {
 			continue
 		}
-		i, found := slices.BinarySearchFunc(rows, s.ID, func(row, id string) int { return strings.Compare(rowID(row), id) })
-		if !found {
-			rows = slices.Insert(rows, i, "")
+		// The old row is in another table if the mutant's harm has changed.
+		lines = slices.DeleteFunc(lines, func(line string) bool { return isRow(line) && rowID(line) == s.ID })
+		head := slices.Index(lines, s.Harms.tableHead())
+		if head < 0 || head+1 >= len(lines) {
+			return fmt.Errorf("%s has no table that begins with %q", name, s.Harms.tableHead())
 		}
-		rows[i] = s.row()
+		at := head + 2
+		for at < len(lines) && isRow(lines[at]) && rowID(lines[at]) < s.ID {
+			at++
+		}
+		lines = slices.Insert(lines, at, s.row())
 	}
-	lines = slices.Concat(lines[:from], rows, lines[to:])
 	return os.WriteFile(name, []byte(strings.Join(lines, "\n")), 0o666)
 }
 
-const tableHead = "| mutant | rule removed | noticed by | runs | scenario |"
+func isRow(line string) bool { return strings.HasPrefix(line, "|") }
 
 // rowID is a row's first cell.
 func rowID(row string) string {

@@ -101,7 +101,7 @@ func TestTable(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	const head = "# Title\n\n" + tableHead + "\n|---|---|---|---|---|\n"
+	head := "# Title\n\n" + harm("").tableHead() + "\n|---|---|---|---|---|\n"
 	write(head + "| A | old | old | 7 |\n| D | other | other | 8 |\n\nText\n")
 	l := newLab(t, change("A", swept, "Safe", "if seed == 3 { return false }"),
 		change("C", "tests: ./rules -run Safe", "Safe", "return false"),

@@ -1,0 +1,55 @@
+package main
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+)
+
+// harm says whom a past bug harmed. It is empty for other mutants.
+type harm string
+
+const (
+	harmsClients    harm = "clients"    // wrong results, lost data, errors, stalls or crashes
+	harmsOperations harm = "operations" // only the database's background work
+	harmsChecks     harm = "checks"     // a check, a workload or the simulator
+)
+
+var harms = []harm{harmsClients, harmsOperations, harmsChecks}
+
+func (h *harm) set(s string) error {
+	if !slices.Contains(harms, harm(s)) {
+		return fmt.Errorf("harms is clients, operations or checks, not %q", s)
+	}
+	*h = harm(s)
+	return nil
+}
+
+// group returns the name of the mutants with this harm, for a summary.
+func (h harm) group() string {
+	if h == "" {
+		return "mutants"
+	}
+	return "bugs that harm " + string(h)
+}
+
+// tableHead returns the first line of the table that lists the mutants with this harm.
+func (h harm) tableHead() string {
+	subject := "mutant"
+	if h != "" {
+		subject = "bug that harms " + string(h)
+	}
+	return "| " + subject + " | rule removed | noticed by | runs | scenario |"
+}
+
+// half returns "first-half" or "second-half" for a bug that harms clients, and otherwise "". It
+// depends only on the ID, so a new bug moves no other.
+func (m Mutant) half() string {
+	switch {
+	case m.Harms != harmsClients:
+		return ""
+	case sha256.Sum256([]byte(m.ID))[0]%2 == 0:
+		return "first-half"
+	}
+	return "second-half"
+}
