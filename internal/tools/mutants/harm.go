@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// harm says whom a past bug harmed. It is empty for other mutants.
+// harm classifies a past bug by its effect. It is empty for other mutants.
 type harm string
 
 const (
