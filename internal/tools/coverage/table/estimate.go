@@ -12,8 +12,8 @@ import (
 const (
 	// coldBuildCost is that of the build with counters, if Go's cache has none of its packages.
 	coldBuildCost = 8 * time.Minute
-	// usualSeedCost is the mean of one run with counters.
-	usualSeedCost = 2500 * time.Millisecond
+	// usualRenewalCost is the mean of one scenario's runs with counters.
+	usualRenewalCost = 3 * time.Second
 )
 
 // printEstimate logs the processor time that Open is about to use, unless all it needs is cached.
@@ -44,9 +44,12 @@ func (m *meter) renewalCost(scenario string) time.Duration {
 	if slices.ContainsFunc(rows, m.tree.isValid) {
 		return 0
 	}
-	perSeed := usualSeedCost
-	if len(rows) > 0 && rows[0].CPU > 0 {
-		perSeed = rows[0].CPU / time.Duration(rows[0].Seeds.Count())
+	if len(rows) == 0 || rows[0].CPU == 0 {
+		return usualRenewalCost
 	}
-	return perSeed * time.Duration(renewalSeeds(scenario).Count())
+	perSeed := rows[0].CPU / time.Duration(rows[0].Seeds.Count())
+	if perSeed < cheapRun {
+		return 2 * perSeed
+	}
+	return perSeed
 }

@@ -25,11 +25,12 @@ import (
 // meter measures rows. Counters belong to a process, so each scenario gets its own.
 type meter struct {
 	Config
-	dir   string // holds the command and its results
-	tree  *tree
-	cache filecache.Dir
-	build string // the hash of the command, once it is built
-	logMu sync.Mutex
+	dir     string // holds the command and its results
+	tree    *tree
+	cache   filecache.Dir
+	build   string // the hash of the command, once it is built
+	covdata string // the path of Go's tool, once the command is built
+	logMu   sync.Mutex
 }
 
 // Binary returns the path of the command in a folder of results.
@@ -115,6 +116,12 @@ func (m *meter) buildOnce() error {
 	if built.digest != m.tree.digest {
 		return errors.New("the source changed during the build: run the command again")
 	}
+	// Each call of "go tool" would first check whether the tool is up to date.
+	tool, err := Output(m.Root, "go", "tool", "-n", "covdata")
+	if err != nil {
+		return err
+	}
+	m.covdata = string(bytes.TrimSpace(tool))
 	m.build, err = buildinfo.HashFile(Binary(m.dir))
 	return err
 }
@@ -131,11 +138,22 @@ func (m *meter) profile(args ...string) (Result, string, error) {
 		return result, "", err
 	}
 	file := filepath.Join(counters, "profile")
-	if _, err := Output(m.Root, "go", "tool", "covdata", "textfmt", "-i", counters, "-o", file); err != nil {
+	if _, err := Output(m.Root, m.covdata, "textfmt", "-i", counters, "-o", file); err != nil {
 		return result, "", err
 	}
 	text, err := os.ReadFile(file)
 	return result, string(text), err
+}
+
+// executedLines returns the lines of a profile whose count is not zero, which are a small part.
+func executedLines(profile string) string {
+	var b strings.Builder
+	for line := range strings.Lines(profile) {
+		if !strings.HasSuffix(line, " 0\n") {
+			b.WriteString(line)
+		}
+	}
+	return b.String()
 }
 
 // parseProfile calls visit for each block of a tracked function.
@@ -196,7 +214,7 @@ func (m *meter) readLayout() (layout, error) {
 }
 
 // fill measures the rows that are nil. An error in one scenario does not stop the others.
-func (m *meter) fill(rows []*Row, seeds func(scenario string) Seeds) error {
+func (m *meter) fill(rows []*Row, measure func(scenario string) (*Row, error)) error {
 	if err := m.buildOnce(); err != nil {
 		return err
 	}
@@ -210,12 +228,28 @@ func (m *meter) fill(rows []*Row, seeds func(scenario string) Seeds) error {
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer status.Begin(fmt.Sprintf("sweeping %s, scenario %d of %d", name, i+1, len(rows))).End()
-			rows[i], errs[i] = m.measure(name, seeds(name))
+			rows[i], errs[i] = measure(name)
 			<-slots
 		})
 	}
 	wg.Wait()
 	return errors.Join(errs...)
+}
+
+// renew measures one seed of a scenario, and a second one if the first was cheap.
+func (m *meter) renew(scenario string) (*Row, error) {
+	seed := renewalSeed(scenario)
+	r, err := m.measure(scenario, Seeds{seed, seed})
+	if err != nil || r.CPU >= cheapRun {
+		return r, err
+	}
+	next, err := m.measure(scenario, Seeds{seed + 1, seed + 1})
+	if err != nil {
+		return nil, err
+	}
+	r.extend(next)
+	m.store(r)
+	return r, nil
 }
 
 // measure sweeps one scenario and caches its row, unless the folder already has that sweep.
@@ -242,10 +276,7 @@ func (m *meter) measure(scenario string, seeds Seeds) (*Row, error) {
 	}
 	r := &Row{Scenario: scenario, Seeds: seeds, CPU: result.CPU, File: m.tree.scenarios[scenario],
 		Counts: map[digest][]uint32{}, Data: map[string]digest{}}
-	err = m.tree.parseProfile(profile, func(f *Function, s span, count uint32) {
-		if count == 0 {
-			return
-		}
+	err = m.tree.parseProfile(executedLines(profile), func(f *Function, s span, count uint32) {
 		if r.Counts[f.digest] == nil {
 			r.Counts[f.digest] = make([]uint32, len(f.Blocks))
 			// Each process registers all workloads, which is no use of their data.

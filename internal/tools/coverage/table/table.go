@@ -26,13 +26,14 @@ func (s Seeds) String() string { return fmt.Sprintf("%d-%d", s.First, s.Last) }
 // Count returns the number of seeds.
 func (s Seeds) Count() int { return int(s.Last - s.First + 1) }
 
-// renewalSeeds returns the two seeds that are swept for a scenario without a valid row. Some
-// draws, such as whether messages are encoded, depend on the seed alone. If all scenarios had the
-// same two seeds, the table would lack whatever those leave off.
-func renewalSeeds(scenario string) Seeds {
-	first := 1 + uint64(digestOf([]byte(scenario))[0]%64)
-	return Seeds{first, first + 1}
-}
+// renewalSeed returns the first seed that is run for a scenario without a valid row. Some draws,
+// such as whether messages are encoded, depend on the seed alone. If all scenarios had the same
+// seed, the table would lack whatever that leaves off.
+func renewalSeed(scenario string) uint64 { return 1 + uint64(digestOf([]byte(scenario))[0]%64) }
+
+// cheapRun is the processor time below which a renewal runs a second seed. Half of the scenarios
+// are slower. They take four fifths of the time, and one of their runs is a large sample already.
+const cheapRun = 1500 * time.Millisecond
 
 // rowsPerScenario limits the cached rows of a scenario, which belong to different versions of the code.
 const rowsPerScenario = 6
@@ -100,6 +101,21 @@ func (r *Row) Count(b *Block) uint32 {
 		return counts[b.index]
 	}
 	return 0
+}
+
+// extend adds the row of the seeds that follow those of r.
+func (r *Row) extend(next *Row) {
+	r.Seeds.Last = next.Seeds.Last
+	r.CPU += next.CPU
+	maps.Copy(r.Data, next.Data)
+	for function, counts := range next.Counts {
+		if r.Counts[function] == nil {
+			r.Counts[function] = make([]uint32, len(counts))
+		}
+		for i, count := range counts {
+			r.Counts[function][i] += count
+		}
+	}
 }
 
 // Executed reports whether any scenario executes the block.
@@ -179,8 +195,8 @@ func Open(c Config) (*Table, error) {
 		}
 	}
 	if stale > 0 {
-		fmt.Fprintf(c.Log, "the coverage of %d of %d scenarios is missing or stale: sweeping two seeds of each\n", stale, len(rows))
-		err = m.fill(rows, renewalSeeds)
+		fmt.Fprintf(c.Log, "the coverage of %d of %d scenarios is missing or stale: running one or two seeds of each\n", stale, len(rows))
+		err = m.fill(rows, m.renew)
 	}
 	return &Table{rows, m.tree}, err
 }
@@ -200,7 +216,7 @@ func Sweep(c Config, seeds Seeds, dir string) (*Table, error) {
 		return nil, fmt.Errorf("%w: a sweep has at most %d runs, so give at most %d seeds", ErrSelection, maxRuns, most)
 	}
 	rows := make([]*Row, len(m.Scenarios))
-	err = m.fill(rows, func(string) Seeds { return seeds })
+	err = m.fill(rows, func(scenario string) (*Row, error) { return m.measure(scenario, seeds) })
 	return &Table{rows, m.tree}, err
 }
 
