@@ -122,15 +122,16 @@ func (f *Function) blockOfInsertion(line int, code string) *Block {
 const chosenScenarios = 5
 
 // minVotes is the part of the best scenario's votes that another needs, since all get equal time.
-const minVotes = 1.0 / 3
+// It is low, because the counts of one or two seeds vary widely.
+const minVotes = 0.1
 
 // Choose returns the scenarios to sweep for a change, the most promising first. Together they
 // execute each of its places that any scenario executes.
 //
 // Each changed block divides one vote among its scenarios, so a block that few of them execute
 // decides most. A scenario's part grows with its executions per processor second, and much faster
-// with how much of the block's file it executes: a benchmark repeats a line very often, but always
-// in the same situation.
+// with how much of the block's file and package it executes: a benchmark repeats a line very often,
+// but always in the same situation.
 func (t *Table) Choose(places []Place) (names []string) {
 	targets := t.targets(places)
 	votes := map[*Row]float64{}
@@ -138,11 +139,11 @@ func (t *Table) Choose(places []Place) (names []string) {
 	for _, b := range targets {
 		file := b.Function.File
 		if breadths[file] == nil {
-			breadths[file] = t.executedBlocks(file)
+			breadths[file] = t.breadths(file)
 		}
 		weights, sum := make([]float64, len(t.Rows)), 0.0
-		for i, r := range t.Rows {
-			rate := float64(r.Count(b)) / max(r.CPU.Seconds(), 0.1)
+		for i, count := range t.expectedCounts(b) {
+			rate := count / max(t.Rows[i].CPU.Seconds(), 0.1)
 			weights[i] = math.Sqrt(rate) * math.Pow(breadths[file][i], 4)
 			sum += weights[i]
 		}
@@ -170,6 +171,36 @@ func (t *Table) withCorpus(names []string, places []Place) []string {
 		return append(names, corpusScenario)
 	}
 	return names
+}
+
+// expectedCounts returns, for each row, how often other seeds are likely to execute a block. A rare
+// block ran in one row by chance, so each row that calls its function gets up to one more execution.
+func (t *Table) expectedCounts(b *Block) []float64 {
+	entry := b.Function.Blocks[0]
+	var executions, calls float64
+	for _, r := range t.Rows {
+		executions += float64(r.Count(b))
+		calls += float64(r.Count(entry))
+	}
+	counts := make([]float64, len(t.Rows))
+	for i, r := range t.Rows {
+		counts[i] = float64(r.Count(b)) + min(1, float64(r.Count(entry))*executions/max(calls, 1))
+	}
+	return counts
+}
+
+// breadths returns, for each row, the number of executed blocks in a file times that in its package.
+func (t *Table) breadths(file string) []float64 {
+	inFile, products := t.executedBlocks(file), make([]float64, len(t.Rows))
+	for other := range t.tree.files {
+		if path.Dir(other) != path.Dir(file) {
+			continue
+		}
+		for i, n := range t.executedBlocks(other) {
+			products[i] += float64(inFile[i] * n)
+		}
+	}
+	return products
 }
 
 // executedBlocks returns, for each row, how many blocks of a file it executes.

@@ -45,3 +45,20 @@ func TestChooseAddsCorpusForSQL(t *testing.T) {
 		}
 	}
 }
+
+func TestChooseLooksBeyondTheChangedBlock(t *testing.T) {
+	f, sibling := &Function{File: "db/a.go"}, &Function{File: "db/b.go", digest: digest{1}}
+	rare := &Block{Function: f, index: 1}
+	f.Blocks = []*Block{{Function: f}, rare}
+	table := &Table{tree: &tree{files: map[string][]*Function{f.File: {f}, sibling.File: {sibling}}}}
+	add := func(name string, own, siblings []uint32) {
+		table.Rows = append(table.Rows, &Row{Scenario: name, CPU: time.Second, Counts: map[digest][]uint32{f.digest: own, sibling.digest: siblings}})
+	}
+	broad := slices.Repeat([]uint32{1}, 20)
+	add("lucky", []uint32{100, 1, 1, 1, 1}, broad)
+	add("unlucky", []uint32{100, 0, 1, 1, 1}, broad)
+	add("narrow", []uint32{100, 1, 1, 1, 1}, nil)
+	if got, want := table.Choose([]Place{{File: f.File, Block: rare}}), []string{"lucky", "unlucky"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
