@@ -45,7 +45,8 @@ func (s *Scenario) runsUserSQL() bool {
 }
 
 func (s *Scenario) validateIsolation() (toml.Key, error) {
-	anyLevel := s.runsUserSQL() || s.Workload.Replay.Steps // its clients take turns
+	// The clients of a replay in steps take turns, and the workload waits judges no results.
+	anyLevel := s.runsUserSQL() || s.Workload.Replay.Steps || s.Workload.Name == "waits"
 	if s.Isolation != "" && !anyLevel && !(s.Isolation == Serializable && s.speaksSQL()) {
 		return toml.Key{"isolation"}, fmt.Errorf("the workload %q does not support the level %q: idle and pgbench take any, and other SQL workloads serializable", s.Workload.Name, s.Isolation)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"simulacrum/nemesis"
 	runs "simulacrum/simtest/run"
@@ -11,7 +12,7 @@ import (
 
 // testsLayer reports whether one of the workloads calls a layer in the nodes' processes.
 func (s *Scenario) testsLayer() bool {
-	return s.hasWorkload("engine", "mvcc", "evaluation", "concurrency", "raft-log", "adversary")
+	return s.hasWorkload("engine", "mvcc", "evaluation", "concurrency", "raft-log", "adversary", "waits")
 }
 
 // hasWorkload reports whether the scenario runs one of the named workloads.
@@ -27,6 +28,9 @@ func (r *Resolved) checkLayerFaults() error {
 			Remedy: "run it without other workloads and planned faults, and with checks.invariants = true, as the scenario replication does",
 		}
 	}
+	if r.Scenario.hasWorkload("waits") {
+		return r.checkWaitsScenario()
+	}
 	if r.Scenario.hasWorkload("concurrency") && len(r.Plan.Faults) > 0 {
 		return &runs.UsageError{
 			What:   fmt.Sprintf("the workload concurrency takes a delayed task for a lost wake-up, but the plan has %s", r.Plan.Faults[0]),
@@ -39,6 +43,33 @@ func (r *Resolved) checkLayerFaults() error {
 				What:   fmt.Sprintf("the model of the workload %s assumes a sound disk, but the plan has %s", r.Scenario.Workload.Name, f),
 				Remedy: "remove the faults of the families disk and topology",
 			}
+		}
+	}
+	return nil
+}
+
+// maxWaitsRoundTrip is the longest round trip that the bounds of the workload waits allow for.
+const maxWaitsRoundTrip = 2 * time.Millisecond
+
+// checkWaitsScenario refuses the causes of delay that the model of the workload waits does not know.
+func (r *Resolved) checkWaitsScenario() error {
+	s, network := r.Scenario, r.Scenario.Network
+	roundTrip := time.Duration(max(network.Zones, network.Racks, network.Local))
+	for _, need := range []struct {
+		met  bool
+		what string
+	}{
+		{len(r.Plan.Faults) == 0, "injects its own faults, and allows no others"},
+		{s.Workload.Name == "waits", "must run alone"},
+		{!s.Checks.Invariants, "needs checks.invariants = false"},
+		{!s.Knobs.Perturb, "needs knobs.perturb = false"},
+		{len(r.Topology.Nodes) == 3 && s.Topology.Replicas == 3, "needs three nodes and three replicas"},
+		{len(r.Topology.Clients) >= 3, "needs at least three clients"},
+		{len(s.Topology.Regions) == 1, "needs a single region"},
+		{roundTrip <= maxWaitsRoundTrip && network.RoundTrips == nil, fmt.Sprint("needs round trips of at most ", maxWaitsRoundTrip)},
+	} {
+		if !need.met {
+			return &runs.UsageError{What: "the workload waits " + need.what, Remedy: "use the settings of the scenario waits"}
 		}
 	}
 	return nil

@@ -206,7 +206,7 @@ func run(t *testing.T, seed uint64, name, defect string) (*history.History, []ch
 // history. Idle clients ask the store for nothing, so nothing is served or judged.
 func TestHonestStore(t *testing.T) {
 	for _, name := range Names() {
-		if SpeaksSQL(name) || slices.Contains([]string{"calls", "engine", "mvcc", "evaluation", "concurrency", "raft-log", "adversary"}, name) {
+		if SpeaksSQL(name) || slices.Contains([]string{"calls", "engine", "mvcc", "evaluation", "concurrency", "raft-log", "adversary", "waits"}, name) {
 			continue // the store has no SQL, transaction handles or engine; package scenarios runs these
 		}
 		slots := 4

@@ -101,7 +101,7 @@ var table = []Guarantee{
 	{Name: "Bounded failover", Held: "bounded failover", Minor: true, checks: []string{"unserved", "recovery"},
 		Meaning: "While a majority of its replicas is reachable, no key is unavailable for longer than a stated bound."},
 	{Name: recovery, Held: "progress after healing", Minor: true,
-		checks:  []string{"liveness", "convergence", "deadlocks", "placement", "finalization", "catch-up", "operations"},
+		checks:  []string{"liveness", "convergence", "deadlocks", "placement", "finalization", "catch-up", "operations", "waits"},
 		Meaning: "Once all faults have healed, the system serves requests again within a stated bound."},
 }
 

@@ -1,5 +1,6 @@
 // Package layers has the workloads that call layers of the database directly. Each operation is one round
-// of a test in cluster/internal/layertest or cluster/internal/adversary, which generates the calls and judges them.
+// of a test in cluster/internal/layertest, cluster/internal/adversary or cluster/internal/waits,
+// which generates the calls and judges them.
 //
 // Fault model: a round ends with an unknown outcome if the node dies.
 package layers

@@ -15,20 +15,27 @@ import (
 // minCalls is the number of calls below which a run is vacuous.
 const minCalls = 500
 
+// minWaitingCalls is minCalls for the workload waits, in which one call may take minutes.
+const minWaitingCalls = 40
+
 // adversary is the workload whose test injects faults by itself.
 const adversary = "adversary"
+
+// waits is another such workload. Its test runs sessions on all clients but the first.
+const waits = "waits"
 
 // tester is implemented by cluster.Session.
 type tester interface {
 	LayerTest(layer string) func(env.Task) (calls int, mismatch, err error)
 	AdversaryTest(withFaults func() bool) func(env.Task) (calls int, mismatch, err error)
+	WaitsTest() func(env.Task) (calls int, mismatch, err error)
 }
 
 // Definitions returns the workloads of the package.
 func Definitions() []driver.Definition {
 	define := func(layer, doc string) driver.Definition {
 		reads := "think swarm"
-		if layer == "concurrency" || layer == "raft-log" {
+		if layer == "concurrency" || layer == "raft-log" || layer == waits {
 			reads = "think"
 		}
 		return driver.Definition{Name: layer, Reads: reads, Doc: doc, New: func(b *driver.Base) (driver.Workload, error) {
@@ -42,22 +49,30 @@ func Definitions() []driver.Definition {
 		define("concurrency", "calls of latches, a lock table and a timestamp cache on the first node, with tiny limits, against models"),
 		define("raft-log", "calls of a Raft log and its entry cache on the first node, against the library's MemoryStorage"),
 		define(adversary, "a few transactions in the gateways, with conflicts, range changes and faults at their single steps, against a model"),
+		define(waits, "sessions that compete for locks while requests, clients and nodes fail, against a model of how long each call may wait"),
 	}
 }
 
 type workload struct {
 	driver.Opaque
 	test  func(env.Task) (calls int, mismatch, err error)
+	first *driver.Client
 	final bool // the last round has begun
 	calls int
 	wrong []checker.Finding
 }
 
-// Setup implements driver.Workload.
-func (w *workload) Setup(env.Task, *driver.Client) error { return nil }
+// Setup implements driver.Workload. It notes which client is the first.
+func (w *workload) Setup(_ env.Task, c *driver.Client) error {
+	w.first = c
+	return nil
+}
 
 // Run implements driver.Workload.
 func (w *workload) Run(t env.Task, c *driver.Client) {
+	if w.Key == waits && c != w.first {
+		return
+	}
 	for !c.Done() && t.Sleep(c.Pause(w.Think)) == nil {
 		_ = w.round(t, c) // the history has the error
 		if w.wrong != nil {
@@ -72,9 +87,12 @@ func (w *workload) round(t env.Task, c *driver.Client) error {
 		if !ok {
 			return errors.New("the workload needs a client of a simulated cluster")
 		}
-		if w.Key == adversary {
+		switch w.Key {
+		case waits:
+			w.test = cluster.WaitsTest()
+		case adversary:
 			w.test = cluster.AdversaryTest(func() bool { return !w.final })
-		} else {
+		default:
 			w.test = cluster.LayerTest(w.Key)
 		}
 	}
@@ -94,7 +112,13 @@ func (w *workload) Final(t env.Task, c *driver.Client) driver.Final {
 }
 
 // BelowQuota implements driver.Quota.
-func (w *workload) BelowQuota(*history.History) bool { return w.calls < minCalls && w.wrong == nil }
+func (w *workload) BelowQuota(*history.History) bool {
+	quota := minCalls
+	if w.Key == waits {
+		quota = minWaitingCalls
+	}
+	return w.calls < quota && w.wrong == nil
+}
 
 // Check implements driver.Workload.
 func (w *workload) Check(h *history.History, _ driver.Context) []checker.Verdict {

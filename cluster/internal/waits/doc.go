@@ -1,0 +1,29 @@
+// Package waits tests that clients wait only for a reason. The check liveness allows many seconds,
+// because it does not know what a request waits for. This test scripts all sessions and injects all
+// faults, so it can report a needless wait of a fraction of a second.
+//
+//	round.go       runs the rounds
+//	draw.go        draws a few sessions that compete for locks, or a crowd of them
+//	operations.go  their statements and key-value requests, with the locks that each takes
+//	session.go     runs a session, which commits, rolls back, disconnects or crashes
+//	faults.go      lost requests, reset connections, lease transfers, splits and merges
+//	outages.go     crashed, paused, drained and partitioned nodes
+//	bounds.go      derives the allowed times from the knobs
+//	model.go       decides whether a wait has a reason
+//
+// The check waits requires:
+//
+//   - A call returns promptly, unless a chain of conflicting locks leads to a session that is still
+//     at work, or the cluster is recovering from a fault.
+//   - The locks of a finished, idle or disconnected session, or of a failed gateway, become free in time.
+//   - A deadlock is broken in time.
+//   - lock_timeout, statement_timeout and NOWAIT end a wait, and not too early.
+//   - Waiters for one exclusive lock get it in the order of their arrival.
+//   - Without a fault, a call fails only because of a conflict or of its own time-out.
+//   - While a majority is healthy, each range serves each healthy gateway again in time.
+//   - The replicas of a node that has returned catch up, also in idle ranges.
+//
+// Fault model: the cluster has one region with fast disks, and no faults but those of this package.
+// They are not part of the fault plan, so -shrink cannot remove them. A violation lists the last
+// steps in -json.
+package waits

@@ -1,0 +1,187 @@
+package waits
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"simulacrum/db/kv"
+	"simulacrum/sim/env"
+)
+
+// maxPause outlasts the default deadline of a batch, and leaves time for other rounds.
+const maxPause = 80 * time.Second
+
+// drawRound schedules the sessions and faults of a round.
+func (x *Test) drawRound() {
+	x.round, x.model = round{}, model{bounds: x.bounds}
+	x.interceptTransports()
+	// scale is the longest pause. Some pauses outlast two deadlines of a waiter's batch.
+	scale := oneOf(x, 100*time.Millisecond, 2*time.Second, 2*time.Second, 8*time.Second, min(3*patience*x.request, maxPause))
+	x.log("round with pauses of up to %v", scale)
+	row, table, advisory := (*Test).rowOperation, (*Test).tableOperation, (*Test).advisoryOperation
+	isCrowd := false
+	switch n := x.rng.IntN(20); {
+	case n < 2:
+		scale, isCrowd = min(scale, 2*time.Second), true
+		x.drawCrowd(scale)
+	case n < 6:
+		x.drawSessions(scale, x.configureKV, (*Test).keyOperation)
+	case n < 15:
+		// With several kinds of locks, the arrival at one queue depends on another.
+		x.ordered = true
+		x.drawSessions(scale, x.configureSQL, oneOf(x, row, row, row, table, advisory))
+	default:
+		x.drawSessions(scale, x.configureSQL, row, row, table, advisory)
+		if x.chance(50) {
+			s := x.sessions[len(x.sessions)-1]
+			s.lockTimeout, s.statementTimeout, s.idleTimeout = 0, 0, 0
+			s.ending = autocommit
+			s.steps = []step{{operation: x.schemaChange()}}
+		}
+	}
+	x.drawFaults(scale, isCrowd)
+}
+
+// drawFaults schedules faults of one kind, or none. Their bounds would not hold in combination.
+func (x *Test) drawFaults(scale time.Duration, isCrowd bool) {
+	schedule := func(fault func(env.Task)) {
+		delay := x.uniform(scale / 2)
+		x.faults = append(x.faults, x.sim.Go("waits fault", func(t env.Task) {
+			if err := t.Sleep(delay); err == nil {
+				fault(t)
+			}
+		}))
+	}
+	switch n := x.rng.IntN(20); {
+	case n < 3 || isCrowd && n < 8:
+		x.ordered, x.hadOutage = false, true
+		// The first session is the most likely one to hold a lock.
+		node := oneOf(x, x.sessions[0].gateway, x.sessions[0].gateway, x.drawNode())
+		schedule(func(t env.Task) { x.runOutage(t, node) })
+	case n < 9:
+		x.ordered = false
+		x.mishap, x.mishapsLeft = oneOf(x, dropMessage, failAttempt, resetConnections), 1+x.rng.IntN(3)
+	case n < 13:
+		schedule(x.crashClient)
+	case n < 17:
+		schedule(x.changeRange)
+	}
+}
+
+// addSession schedules the start of a session, which the caller completes.
+func (x *Test) addSession(delay time.Duration, client string) *session {
+	s := &session{client: client, gateway: x.drawNode()}
+	s.name = fmt.Sprint("session ", len(x.sessions)+1)
+	x.sessions = append(x.sessions, s)
+	x.sim.Schedule(delay, "start a session", func() { x.start(s) })
+	return s
+}
+
+// drawSessions draws a session for each of some clients. The first one holds its locks for longest,
+// so that the others queue behind it.
+func (x *Test) drawSessions(scale time.Duration, configure func(*session, time.Duration), generators ...generator) {
+	objects := oneOf(x, 1, 1, 2)
+	for i, client := range x.Clients[:max(2, len(x.Clients)-x.rng.IntN(3))] {
+		s := x.addSession(time.Duration(min(i, 1))*x.uniform(scale/3), client)
+		configure(s, scale)
+		for range oneOf(x, 1, 1, objects, objects, objects+1) {
+			st := step{oneOf(x, generators...)(x, s, x.rng.IntN(objects)), x.duration(scale / 8)}
+			if i == 0 && len(s.steps) == 0 {
+				st.pause = scale/4 + x.uniform(scale*3/4)
+			}
+			s.steps = append(s.steps, st)
+		}
+		s.adaptToAutocommit(x.commitWait)
+	}
+}
+
+// adaptToAutocommit accounts for the commit in each statement, or gives a session that needs a transaction block one.
+func (s *session) adaptToAutocommit(commitWait time.Duration) {
+	for _, st := range s.steps {
+		if st.needsBlock && s.ending == autocommit {
+			s.ending = commit
+		}
+	}
+	if s.ending != autocommit {
+		return
+	}
+	s.idleTimeout = 0
+	for i := range s.steps {
+		s.steps[i].extraTime += commitWait
+		s.steps[i].queue = "" // the lock is free again before the response
+	}
+}
+
+func (x *Test) configureKV(s *session, scale time.Duration) {
+	s.ending, s.idleTimeout = oneOf(x, commit, commit, rollback), x.idle
+	if x.chance(20) {
+		s.statementTimeout = x.timeout(scale)
+	}
+	if x.chance(20) {
+		s.client, s.idleTimeout = "", 0
+	} else {
+		// The gateway sends the batches of remote sessions with its default deadline.
+		s.statementTimeout = min(cmp.Or(s.statementTimeout, x.request), x.request)
+	}
+}
+
+func (x *Test) configureSQL(s *session, scale time.Duration) {
+	s.level, s.ending = serializable, oneOf(x, commit, commit, commit, rollback, disconnect, autocommit)
+	if x.WeakLevels {
+		s.level = oneOf(x, readCommitted, readCommitted, readCommitted, readCommitted, "REPEATABLE READ", serializable)
+		if x.chance(15) {
+			s.ending = rollbackToSavepoint // only then does it release row locks
+		}
+	}
+	switch x.rng.IntN(10) {
+	case 0, 1, 2:
+		s.lockTimeout = x.timeout(scale)
+	case 3:
+		s.statementTimeout = x.timeout(scale)
+	case 4:
+		s.idleTimeout = x.timeout(scale)
+	}
+}
+
+// drawCrowd draws many transactions of one gateway. Each locks a key of its own, and then waits for the first one.
+func (x *Test) drawCrowd(scale time.Duration) {
+	// First writes arrive one at a time, because an overloaded node may refuse them.
+	const spacing = 5 * time.Millisecond
+	gateway := x.drawNode()
+	for i := range crowdSize {
+		s := x.addSession(time.Duration(i)*spacing, "")
+		s.gateway, s.steps = gateway, []step{{operation: put(2 + i)}, {operation: put(0)}}
+	}
+	x.sessions[0].steps[1].pause = crowdSize*spacing + scale
+}
+
+// drawInspection schedules sessions that meet all that a failed gateway may have left behind.
+func (x *Test) drawInspection() {
+	x.round, x.model = round{}, model{bounds: x.bounds}
+	x.log("round of inspection")
+	x.addSession(0, "").steps = []step{{operation: scan()}}
+	s := x.addSession(0, x.Clients[0])
+	s.level = serializable
+	for _, draw := range []generator{(*Test).advisoryOperation, (*Test).tableOperation, (*Test).rowOperation} {
+		s.steps = append(s.steps, step{operation: draw(x, s, 0)}, step{operation: draw(x, s, 1)})
+	}
+}
+
+// timeout draws a time-out in whole milliseconds that a call without a wait does not reach.
+func (x *Test) timeout(scale time.Duration) time.Duration {
+	return (x.prompt + x.commitWait + x.uniform(scale/2)).Truncate(time.Millisecond)
+}
+
+func (x *Test) drawNode() kv.NodeID { return kv.NodeID(1 + x.rng.IntN(len(x.nodes))) }
+
+func (x *Test) chance(percent int) bool { return x.rng.IntN(100) < percent }
+
+func (x *Test) uniform(limit time.Duration) time.Duration {
+	return time.Duration(x.rng.Int64N(int64(limit) + 1))
+}
+
+// duration draws a time up to limit, from six binary orders of magnitude.
+func (x *Test) duration(limit time.Duration) time.Duration { return x.uniform(limit >> x.rng.IntN(6)) }
+
+func oneOf[T any](x *Test, values ...T) T { return values[x.rng.IntN(len(values))] }

@@ -1,0 +1,224 @@
+package waits
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"simulacrum/sim"
+)
+
+// claim is a lock that a call may take, or a read that such a lock may block.
+type claim struct {
+	resource  string
+	exclusive bool
+}
+
+func conflict(a, b []claim) bool {
+	for _, x := range a {
+		for _, y := range b {
+			if x.resource == y.resource && (x.exclusive || y.exclusive) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// call is one request of a session.
+type call struct {
+	operation
+	began sim.Time
+	// checkAt is when the model looks at the call again.
+	checkAt sim.Time
+}
+
+// party is what the model knows about a session.
+type party struct {
+	name string
+	// Time-outs of the session's lock requests; 0 if there is none.
+	lockTimeout, statementTimeout time.Duration
+	// held are the claims of the calls that have returned. They stay after the session's end, when
+	// activeUntil limits their effect.
+	held    []claim
+	pending *call
+	// activeUntil is the time up to which the session is a reason for others to wait.
+	activeUntil sim.Time
+	// lastReturn is when its latest call returned.
+	lastReturn sim.Time
+	// vanished is set if the client has crashed. Its gateway still completes the pending call.
+	vanished bool
+	// cutOff is set while the gateway is unavailable. The session is then not judged, and is no reason to wait.
+	cutOff bool
+}
+
+// blocks reports whether c may have to wait for p. A pending call may already have some of its locks.
+func (p *party) blocks(c *call) bool {
+	wanted := c.claims
+	if c.noWait {
+		wanted = wanted[1:]
+	}
+	return conflict(p.held, wanted) || p.pending != nil && conflict(p.pending.claims, wanted)
+}
+
+// holdsLocks reports whether an earlier call of the session has claimed more than the catalog.
+func (p *party) holdsLocks() bool {
+	return slices.ContainsFunc(p.held, func(c claim) bool { return c.resource != catalog })
+}
+
+// model judges the waits of one round. It overestimates conflicts, so it needs no knowledge of who
+// has been granted a lock: waiters cannot excuse each other, because only activity extends a deadline.
+type model struct {
+	bounds
+	parties []*party
+	// openFaults is the number of faults whose end is not known yet.
+	openFaults int
+	// recoveredAt is when the other faults stop being a reason to wait.
+	recoveredAt sim.Time
+	// requeues are the periods in which waiters may have been missing from their queues.
+	requeues []period
+}
+
+type period struct{ from, to sim.Time }
+
+// blockers returns p and all sessions to which a chain of waits may lead from it.
+func (m *model) blockers(p *party) []*party {
+	found := []*party{p}
+	for i := 0; i < len(found); i++ {
+		c := found[i].pending
+		if c == nil {
+			continue
+		}
+		for _, other := range m.parties {
+			if !other.cutOff && !slices.Contains(found, other) && other.blocks(c) {
+				found = append(found, other)
+			}
+		}
+	}
+	return found
+}
+
+// mayDeadlock reports whether a waiting session holds a lock that another one wants. Each cycle has such a session.
+func mayDeadlock(parties []*party) bool {
+	for _, holder := range parties {
+		wants := func(p *party) bool { return p != holder && p.pending != nil && conflict(holder.held, p.pending.claims) }
+		if holder.pending != nil && slices.ContainsFunc(parties, wants) {
+			return true
+		}
+	}
+	return false
+}
+
+// deadline returns when the pending call of p must return unless something else happens, and why.
+func (m *model) deadline(p *party) (sim.Time, string) {
+	c, blockers := p.pending, m.blockers(p)
+	start := max(c.began, m.recoveredAt)
+	active, lastChange := start, start
+	allowed, poll := m.prompt, time.Duration(0)
+	for _, b := range blockers {
+		active, lastChange = max(active, b.activeUntil), max(lastChange, b.lastReturn)
+		if b.pending == nil {
+			continue
+		}
+		allowed += b.pending.extraTime
+		if b.pending.sql != "" && len(blockers) > 1 {
+			poll = queuePoll
+		}
+		if b.vanished && b != p {
+			allowed += m.disconnect
+		}
+	}
+	allowed += poll
+	deadline, rule := active.Add(allowed), "no session or fault is a reason to wait"
+	if mayDeadlock(blockers) {
+		deadline, rule = deadline.Add(m.deadlock), "any deadlock should have been broken"
+	}
+	limit := func(applies bool, at sim.Time, why string) {
+		if applies && at.Add(allowed) < deadline {
+			deadline, rule = at.Add(allowed), why
+		}
+	}
+	if c.timed {
+		limit(p.statementTimeout > 0, start.Add(p.statementTimeout), "its deadline has passed")
+		// As in PostgreSQL, the time-out applies to each lock and each holder.
+		limit(p.lockTimeout > 0, m.lastHandover(p, blockers, lastChange).Add(p.lockTimeout), "its lock_timeout has passed")
+	}
+	return deadline, rule
+}
+
+// lastHandover returns the latest time at which a lock may have changed hands before the lock_timeout
+// of p expires. That includes the locks that the database takes from idle and vanished sessions.
+func (m *model) lastHandover(p *party, blockers []*party, lastReturn sim.Time) sim.Time {
+	last := lastReturn
+	for range blockers { // each handover can bring another one within reach
+		for _, b := range blockers {
+			if b.activeUntil <= last.Add(p.lockTimeout+m.disconnect+queuePoll) {
+				last = max(last, b.activeUntil)
+			}
+		}
+	}
+	return last
+}
+
+// recheckInterval limits how long a computed deadline is used, since a session may end earlier than planned.
+const recheckInterval = 500 * time.Millisecond
+
+// check returns an error if a pending call has passed its deadline.
+func (m *model) check(now sim.Time) error {
+	if m.openFaults > 0 {
+		return nil
+	}
+	for _, p := range m.parties {
+		c := p.pending
+		if c == nil || p.cutOff || now <= c.checkAt {
+			continue
+		}
+		deadline, rule := m.deadline(p)
+		switch {
+		case now <= deadline:
+			c.checkAt = min(deadline, now.Add(recheckInterval))
+		case p.vanished:
+			p.finishCall(now)
+			p.activeUntil = now.Add(m.disconnect)
+		default:
+			return fmt.Errorf("%s has waited %v for %s, although %s", p.name, time.Duration(now-c.began).Round(time.Millisecond), c, rule)
+		}
+	}
+	return nil
+}
+
+func (m *model) beginCall(p *party, op operation, now sim.Time) {
+	p.pending = &call{operation: op, began: now, checkAt: now.Add(m.prompt)}
+	p.activeUntil = now
+}
+
+func (p *party) finishCall(now sim.Time) {
+	p.held = append(p.held, p.pending.claims...)
+	p.pending, p.lastReturn, p.activeUntil = nil, now, now
+}
+
+// checkOrder returns an error if the pending call of p, which has just succeeded, has overtaken another.
+func (m *model) checkOrder(p *party, now sim.Time) error {
+	c := p.pending
+	if c.queue == "" || p.holdsLocks() { // a holder need not queue
+		return nil
+	}
+	for _, other := range m.parties {
+		earlier := other.pending
+		if earlier == nil || earlier.queue != c.queue || other.vanished {
+			continue
+		}
+		queuedAt := earlier.began.Add(m.prompt)
+		timeout := max(other.lockTimeout, other.statementTimeout)
+		mayHaveLeft := timeout > 0 && earlier.began.Add(timeout) <= now || other.holdsLocks() // as the victim of a deadlock
+		inQueue := !m.requeued(earlier.began, queuedAt) && !m.requeued(now.Add(-m.prompt-queuePoll), now)
+		if queuedAt < c.began && inQueue && !mayHaveLeft {
+			return fmt.Errorf("%s got the lock of %s before %s, which had asked %v earlier", p.name, c.queue, other.name, time.Duration(c.began-earlier.began).Round(time.Millisecond))
+		}
+	}
+	return nil
+}
+
+func (m *model) requeued(from, to sim.Time) bool {
+	return m.openFaults > 0 || slices.ContainsFunc(m.requeues, func(p period) bool { return p.from <= to && from <= p.to })
+}
