@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -65,6 +66,7 @@ func (r *Resolved) checkWaitsScenario() error {
 		{!s.Knobs.Perturb, "needs knobs.perturb = false"},
 		{len(r.Topology.Nodes) == 3 && s.Topology.Replicas == 3, "needs three nodes and three replicas"},
 		{len(r.Topology.Clients) >= 3, "needs at least three clients"},
+		{cmp.Or(s.Disk.Profile, "nvme") == "nvme", "needs nvme disks"},
 		{len(s.Topology.Regions) == 1, "needs a single region"},
 		{roundTrip <= maxWaitsRoundTrip && network.RoundTrips == nil, fmt.Sprint("needs round trips of at most ", maxWaitsRoundTrip)},
 	} {

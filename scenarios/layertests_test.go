@@ -62,7 +62,7 @@ func TestEngineWorkloadRefusesDiskFaults(t *testing.T) {
 }
 
 func TestLayerWorkloadsRefusePlannedFaults(t *testing.T) {
-	for workload, want := range map[string]string{"adversary": "injects its own faults", "concurrency": "lost wake-up"} {
+	for workload, want := range map[string]string{"adversary": "injects its own faults", "concurrency": "lost wake-up", "waits": "injects its own faults"} {
 		if _, err := prepareLayer(t, workload, "pause"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v", workload, err)
 		}

@@ -25,8 +25,8 @@ const (
 	deadlockSearch = time.Second
 	// maxCommitAttempt limits the wait for the response to a commit, whatever kvclient.timeout is.
 	maxCommitAttempt = 10 * time.Second
-	// patience is the deadline of a SQL statement's batch, in units of kvclient.timeout.
-	patience = 6
+	// batchDeadlineFactor is the deadline of a SQL statement's batch, in units of kvclient.timeout.
+	batchDeadlineFactor = 6
 	// schemaChangeSteps is the most descriptor versions that one of the test's schema changes writes.
 	schemaChangeSteps = 5
 	// leasePoll is the longest interval at which such a step looks for older descriptor leases.

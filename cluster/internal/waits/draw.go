@@ -17,19 +17,19 @@ func (x *Test) drawRound() {
 	x.round, x.model = round{}, model{bounds: x.bounds}
 	x.interceptTransports()
 	// scale is the longest pause. Some pauses outlast two deadlines of a waiter's batch.
-	scale := oneOf(x, 100*time.Millisecond, 2*time.Second, 2*time.Second, 8*time.Second, min(3*patience*x.request, maxPause))
+	scale := oneOf(x, 100*time.Millisecond, 2*time.Second, 2*time.Second, 8*time.Second, min(3*batchDeadlineFactor*x.request, maxPause))
 	x.log("round with pauses of up to %v", scale)
 	row, table, advisory := (*Test).rowOperation, (*Test).tableOperation, (*Test).advisoryOperation
 	isCrowd := false
 	switch n := x.rng.IntN(20); {
 	case n < 2:
-		scale, isCrowd = min(scale, 2*time.Second), true
+		scale, isCrowd = 2*time.Second, true
 		x.drawCrowd(scale)
 	case n < 6:
 		x.drawSessions(scale, x.configureKV, (*Test).keyOperation)
+	case n < 11:
+		x.drawQueue(scale)
 	case n < 15:
-		// With several kinds of locks, the arrival at one queue depends on another.
-		x.ordered = true
 		x.drawSessions(scale, x.configureSQL, oneOf(x, row, row, row, table, advisory))
 	default:
 		x.drawSessions(scale, x.configureSQL, row, row, table, advisory)
@@ -54,15 +54,15 @@ func (x *Test) drawFaults(scale time.Duration, isCrowd bool) {
 		}))
 	}
 	switch n := x.rng.IntN(20); {
-	case n < 3 || isCrowd && n < 8:
+	case n < 3 || isCrowd && n < 10:
 		x.ordered, x.hadOutage = false, true
 		// The first session is the most likely one to hold a lock.
 		node := oneOf(x, x.sessions[0].gateway, x.sessions[0].gateway, x.drawNode())
 		schedule(func(t env.Task) { x.runOutage(t, node) })
 	case n < 9:
 		x.ordered = false
-		x.mishap, x.mishapsLeft = oneOf(x, dropMessage, failAttempt, resetConnections), 1+x.rng.IntN(3)
-	case n < 13:
+		x.requestFault, x.requestFaultsLeft = oneOf(x, dropMessage, failAttempt, resetConnections), 1+x.rng.IntN(5)
+	case n < 12:
 		schedule(x.crashClient)
 	case n < 17:
 		schedule(x.changeRange)
@@ -96,6 +96,30 @@ func (x *Test) drawSessions(scale time.Duration, configure func(*session, time.D
 	}
 }
 
+// drawQueue draws sessions that all want one exclusive lock, and nothing else. Only then is the
+// order of their calls the order of their arrival at the lock.
+func (x *Test) drawQueue(scale time.Duration) {
+	x.ordered = true
+	draw := oneOf(x, (*Test).tableOperation, (*Test).advisoryOperation)
+	if x.WeakLevels && x.chance(75) {
+		draw = (*Test).rowOperation
+	}
+	for i, client := range x.Clients {
+		s := x.addSession(time.Duration(min(i, 1))*x.uniform(scale/3), client)
+		s.level, s.ending = readCommitted, oneOf(x, commit, rollback, disconnect)
+		st := step{pause: x.duration(scale / 16)}
+		for st.queue == "" {
+			st.operation = draw(x, s, 0)
+		}
+		if i == 0 {
+			st.pause = scale/2 + x.uniform(scale/2)
+		} else if x.chance(40) {
+			s.lockTimeout = x.timeout(scale)
+		}
+		s.steps = []step{st}
+	}
+}
+
 // adaptToAutocommit accounts for the commit in each statement, or gives a session that needs a transaction block one.
 func (s *session) adaptToAutocommit(commitWait time.Duration) {
 	for _, st := range s.steps {
@@ -109,7 +133,6 @@ func (s *session) adaptToAutocommit(commitWait time.Duration) {
 	s.idleTimeout = 0
 	for i := range s.steps {
 		s.steps[i].extraTime += commitWait
-		s.steps[i].queue = "" // the lock is free again before the response
 	}
 }
 
@@ -144,16 +167,22 @@ func (x *Test) configureSQL(s *session, scale time.Duration) {
 	}
 }
 
-// drawCrowd draws many transactions of one gateway. Each locks a key of its own, and then waits for the first one.
+// drawCrowd draws many transactions of one gateway. Each locks a key of its own, and then
+// either pauses or waits for the first transaction.
 func (x *Test) drawCrowd(scale time.Duration) {
 	// First writes arrive one at a time, because an overloaded node may refuse them.
 	const spacing = 5 * time.Millisecond
-	gateway := x.drawNode()
+	gateway, contends := x.drawNode(), x.chance(50)
 	for i := range crowdSize {
 		s := x.addSession(time.Duration(i)*spacing, "")
-		s.gateway, s.steps = gateway, []step{{operation: put(2 + i)}, {operation: put(0)}}
+		s.gateway, s.steps = gateway, []step{{operation: put(2 + i)}}
+		if contends {
+			s.steps = append(s.steps, step{operation: put(0)})
+		}
+		if i == 0 || !contends {
+			s.steps[len(s.steps)-1].pause = scale
+		}
 	}
-	x.sessions[0].steps[1].pause = crowdSize*spacing + scale
 }
 
 // drawInspection schedules sessions that meet all that a failed gateway may have left behind.

@@ -40,7 +40,7 @@ func (x *Test) crashClient(env.Task) {
 	}
 	s := oneOf(x, running...)
 	x.log("the client of %s crashes", s.name)
-	s.vanished, s.done = true, true
+	s.clientCrashed, s.mayHandOver, s.done = true, true, true
 	s.activeUntil = x.sim.Now().Add(x.disconnect)
 	x.Cluster.Crash(s.client)
 }
@@ -56,8 +56,7 @@ func (x *Test) changeRange(t env.Task) {
 	db := x.Cluster.ServerOf(node).DB()
 	change := oneOf(x, "lease transfer", "lease transfer", "split", "merge")
 	x.log("%s of r%d at %s", change, r.RangeID(), at)
-	// Leadership follows the lease within an election's time.
-	x.excuseDuring(x.election, func() {
+	x.excuseDuring(0, func() {
 		done := x.goOn(node, func(t env.Task) {
 			t.SetDeadline(x.Cluster.ServerOf(node).Env().Mono() + x.failover)
 			switch change {
@@ -71,6 +70,8 @@ func (x *Test) changeRange(t env.Task) {
 		})
 		x.require(t, 2*x.failover, "a "+change+" has not returned", done)
 	})
+	// Leadership follows the lease within an election's time. The waiters are back in their queues sooner.
+	x.recoveredAt = max(x.recoveredAt, x.sim.Now().Add(x.election))
 }
 
 // leaseholder returns the replica that holds the lease of a key, or nil.
@@ -86,12 +87,12 @@ func (x *Test) leaseholder(k keys.Key) (node kv.NodeID, found *replica.Replica) 
 	return node, found
 }
 
-// mishap is a fault that hits one attempt of a batch.
-type mishap int
+// requestFault is a fault that hits one attempt of a batch.
+type requestFault int
 
 const (
-	noMishap mishap = iota
-	// dropMessage loses the request or its response, and the sender is not told.
+	noRequestFault requestFault = iota
+	// dropMessage loses the request or its response, and the sender gets no error.
 	dropMessage
 	// failAttempt loses the request or its response, and the sender gets an error.
 	failAttempt
@@ -101,7 +102,7 @@ const (
 
 var errLost = errors.New("lost by a fault")
 
-// transport injects the round's mishap into the attempts of one gateway.
+// transport injects the round's requestFault into the attempts of one gateway.
 type transport struct {
 	kvclient.Transport
 	x *Test
@@ -126,7 +127,7 @@ func (tr transport) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout 
 	if k := ba.Span().Key; ba.Locks() && keys.TablePrefix(keys.FirstUserTable).Less(k) {
 		x.lockedKey = k.Clone()
 	}
-	switch m := x.drawMishap(ba); m {
+	switch m := x.drawRequestFault(ba); m {
 	case dropMessage, failAttempt:
 		return nil, tr.lose(t, to, ba, timeout, m == dropMessage)
 	case resetConnections:
@@ -174,21 +175,26 @@ func (x *Test) leaders() (all []leadership) {
 	return all
 }
 
-// drawMishap returns what happens to an attempt. Mishaps do not overlap, so back-offs do not grow.
-func (x *Test) drawMishap(ba *kv.BatchRequest) mishap {
+// drawRequestFault returns what happens to an attempt. The faults do not overlap, so back-offs do not grow.
+func (x *Test) drawRequestFault(ba *kv.BatchRequest) requestFault {
 	recovering := x.openFaults > 0 || x.sim.Now() < x.recoveredAt.Add(x.prompt)
-	if x.mishapsLeft == 0 || recovering {
-		return noMishap
+	if x.requestFaultsLeft == 0 || recovering {
+		return noRequestFault
 	}
-	if x.mishap == dropMessage && !hasAttemptTimeout(ba) || !x.chance(20) {
-		return noMishap
+	// Reads and periodic heartbeats are frequent, but few clients depend on each of them.
+	percent := 5
+	if ba.Locks() || ba.EndTxn() != nil || ba.Patient && !ba.ReadsOnly() {
+		percent = 40
 	}
-	x.mishapsLeft--
-	return x.mishap
+	if x.requestFault == dropMessage && !hasAttemptTimeout(ba) || !x.chance(percent) {
+		return noRequestFault
+	}
+	x.requestFaultsLeft--
+	return x.requestFault
 }
 
 // hasAttemptTimeout reports whether a batch writes a transaction's record and waits for no lock. The
-// loss of another batch cannot be told from a wait for a lock, so it may take the whole deadline.
+// loss of another batch looks like a wait for a lock, so it may take the whole deadline.
 func hasAttemptTimeout(ba *kv.BatchRequest) bool {
 	writesRecord := ba.EndTxn() != nil || ba.Requests[0].Method() == kv.HeartbeatTxn
 	return writesRecord && (!ba.Locks() || ba.WaitPolicy == kv.WaitError)

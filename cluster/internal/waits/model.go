@@ -33,8 +33,8 @@ type call struct {
 	checkAt sim.Time
 }
 
-// party is what the model knows about a session.
-type party struct {
+// sessionState is what the model knows about a session.
+type sessionState struct {
 	name string
 	// Time-outs of the session's lock requests; 0 if there is none.
 	lockTimeout, statementTimeout time.Duration
@@ -46,14 +46,16 @@ type party struct {
 	activeUntil sim.Time
 	// lastReturn is when its latest call returned.
 	lastReturn sim.Time
-	// vanished is set if the client has crashed. Its gateway still completes the pending call.
-	vanished bool
+	// mayHandOver is set once the session may have a lock whose release restarts the lock_timeout of others.
+	mayHandOver bool
+	// clientCrashed is set if the client has crashed. Its gateway still completes the pending call.
+	clientCrashed bool
 	// cutOff is set while the gateway is unavailable. The session is then not judged, and is no reason to wait.
 	cutOff bool
 }
 
 // blocks reports whether c may have to wait for p. A pending call may already have some of its locks.
-func (p *party) blocks(c *call) bool {
+func (p *sessionState) blocks(c *call) bool {
 	wanted := c.claims
 	if c.noWait {
 		wanted = wanted[1:]
@@ -61,16 +63,11 @@ func (p *party) blocks(c *call) bool {
 	return conflict(p.held, wanted) || p.pending != nil && conflict(p.pending.claims, wanted)
 }
 
-// holdsLocks reports whether an earlier call of the session has claimed more than the catalog.
-func (p *party) holdsLocks() bool {
-	return slices.ContainsFunc(p.held, func(c claim) bool { return c.resource != catalog })
-}
-
 // model judges the waits of one round. It overestimates conflicts, so it needs no knowledge of who
 // has been granted a lock: waiters cannot excuse each other, because only activity extends a deadline.
 type model struct {
 	bounds
-	parties []*party
+	states []*sessionState
 	// openFaults is the number of faults whose end is not known yet.
 	openFaults int
 	// recoveredAt is when the other faults stop being a reason to wait.
@@ -82,14 +79,14 @@ type model struct {
 type period struct{ from, to sim.Time }
 
 // blockers returns p and all sessions to which a chain of waits may lead from it.
-func (m *model) blockers(p *party) []*party {
-	found := []*party{p}
+func (m *model) blockers(p *sessionState) []*sessionState {
+	found := []*sessionState{p}
 	for i := 0; i < len(found); i++ {
 		c := found[i].pending
 		if c == nil {
 			continue
 		}
-		for _, other := range m.parties {
+		for _, other := range m.states {
 			if !other.cutOff && !slices.Contains(found, other) && other.blocks(c) {
 				found = append(found, other)
 			}
@@ -99,10 +96,12 @@ func (m *model) blockers(p *party) []*party {
 }
 
 // mayDeadlock reports whether a waiting session holds a lock that another one wants. Each cycle has such a session.
-func mayDeadlock(parties []*party) bool {
-	for _, holder := range parties {
-		wants := func(p *party) bool { return p != holder && p.pending != nil && conflict(holder.held, p.pending.claims) }
-		if holder.pending != nil && slices.ContainsFunc(parties, wants) {
+func mayDeadlock(states []*sessionState) bool {
+	for _, holder := range states {
+		wants := func(p *sessionState) bool {
+			return p != holder && p.pending != nil && conflict(holder.held, p.pending.claims)
+		}
+		if holder.pending != nil && slices.ContainsFunc(states, wants) {
 			return true
 		}
 	}
@@ -110,13 +109,13 @@ func mayDeadlock(parties []*party) bool {
 }
 
 // deadline returns when the pending call of p must return unless something else happens, and why.
-func (m *model) deadline(p *party) (sim.Time, string) {
+func (m *model) deadline(p *sessionState) (sim.Time, string) {
 	c, blockers := p.pending, m.blockers(p)
 	start := max(c.began, m.recoveredAt)
-	active, lastChange := start, start
+	active := start
 	allowed, poll := m.prompt, time.Duration(0)
 	for _, b := range blockers {
-		active, lastChange = max(active, b.activeUntil), max(lastChange, b.lastReturn)
+		active = max(active, b.activeUntil)
 		if b.pending == nil {
 			continue
 		}
@@ -124,7 +123,7 @@ func (m *model) deadline(p *party) (sim.Time, string) {
 		if b.pending.sql != "" && len(blockers) > 1 {
 			poll = queuePoll
 		}
-		if b.vanished && b != p {
+		if b.clientCrashed && b != p {
 			allowed += m.disconnect
 		}
 	}
@@ -141,17 +140,21 @@ func (m *model) deadline(p *party) (sim.Time, string) {
 	if c.timed {
 		limit(p.statementTimeout > 0, start.Add(p.statementTimeout), "its deadline has passed")
 		// As in PostgreSQL, the time-out applies to each lock and each holder.
-		limit(p.lockTimeout > 0, m.lastHandover(p, blockers, lastChange).Add(p.lockTimeout), "its lock_timeout has passed")
+		limit(p.lockTimeout > 0, m.lastHandover(p, blockers, start).Add(p.lockTimeout), "its lock_timeout has passed")
 	}
 	return deadline, rule
 }
 
 // lastHandover returns the latest time at which a lock may have changed hands before the lock_timeout
-// of p expires. That includes the locks that the database takes from idle and vanished sessions.
-func (m *model) lastHandover(p *party, blockers []*party, lastReturn sim.Time) sim.Time {
-	last := lastReturn
+// of p expires. That includes the locks that the database takes from idle and crashed clients.
+func (m *model) lastHandover(p *sessionState, blockers []*sessionState, start sim.Time) sim.Time {
+	last := start
 	for range blockers { // each handover can bring another one within reach
 		for _, b := range blockers {
+			if !b.mayHandOver {
+				continue
+			}
+			last = max(last, b.lastReturn)
 			if b.activeUntil <= last.Add(p.lockTimeout+m.disconnect+queuePoll) {
 				last = max(last, b.activeUntil)
 			}
@@ -168,7 +171,7 @@ func (m *model) check(now sim.Time) error {
 	if m.openFaults > 0 {
 		return nil
 	}
-	for _, p := range m.parties {
+	for _, p := range m.states {
 		c := p.pending
 		if c == nil || p.cutOff || now <= c.checkAt {
 			continue
@@ -177,7 +180,7 @@ func (m *model) check(now sim.Time) error {
 		switch {
 		case now <= deadline:
 			c.checkAt = min(deadline, now.Add(recheckInterval))
-		case p.vanished:
+		case p.clientCrashed:
 			p.finishCall(now)
 			p.activeUntil = now.Add(m.disconnect)
 		default:
@@ -187,30 +190,32 @@ func (m *model) check(now sim.Time) error {
 	return nil
 }
 
-func (m *model) beginCall(p *party, op operation, now sim.Time) {
+func (m *model) beginCall(p *sessionState, op operation, now sim.Time) {
 	p.pending = &call{operation: op, began: now, checkAt: now.Add(m.prompt)}
 	p.activeUntil = now
+	p.mayHandOver = p.mayHandOver || op.blocksWhileWaiting
 }
 
-func (p *party) finishCall(now sim.Time) {
+func (p *sessionState) finishCall(now sim.Time) {
 	p.held = append(p.held, p.pending.claims...)
 	p.pending, p.lastReturn, p.activeUntil = nil, now, now
 }
 
 // checkOrder returns an error if the pending call of p, which has just succeeded, has overtaken another.
-func (m *model) checkOrder(p *party, now sim.Time) error {
+// The sessions must hold no other locks, because a holder need not queue.
+func (m *model) checkOrder(p *sessionState, now sim.Time) error {
 	c := p.pending
-	if c.queue == "" || p.holdsLocks() { // a holder need not queue
+	if c.queue == "" {
 		return nil
 	}
-	for _, other := range m.parties {
+	for _, other := range m.states {
 		earlier := other.pending
-		if earlier == nil || earlier.queue != c.queue || other.vanished {
+		if earlier == nil || earlier.queue != c.queue || other.clientCrashed {
 			continue
 		}
 		queuedAt := earlier.began.Add(m.prompt)
 		timeout := max(other.lockTimeout, other.statementTimeout)
-		mayHaveLeft := timeout > 0 && earlier.began.Add(timeout) <= now || other.holdsLocks() // as the victim of a deadlock
+		mayHaveLeft := timeout > 0 && earlier.began.Add(timeout) <= now
 		inQueue := !m.requeued(earlier.began, queuedAt) && !m.requeued(now.Add(-m.prompt-queuePoll), now)
 		if queuedAt < c.began && inQueue && !mayHaveLeft {
 			return fmt.Errorf("%s got the lock of %s before %s, which had asked %v earlier", p.name, c.queue, other.name, time.Duration(c.began-earlier.began).Round(time.Millisecond))

@@ -15,7 +15,7 @@ type operation struct {
 	request kv.Request
 	name    string // if it is neither
 	claims  []claim
-	// extraTime is what it may take beyond bounds.prompt while nothing blocks it.
+	// extraTime is the time that it may take beyond bounds.prompt while nothing blocks it.
 	extraTime time.Duration
 	// timed is set if the session's time-outs apply.
 	timed bool
@@ -23,6 +23,8 @@ type operation struct {
 	noWait bool
 	// needsBlock is set if it is allowed only in a transaction block.
 	needsBlock bool
+	// blocksWhileWaiting is set if it can keep others from one lock while they still need another.
+	blocksWhileWaiting bool
 	// queue names the exclusive lock that it gets in the order of arrival, if any.
 	queue string
 }
@@ -52,7 +54,7 @@ func (x *Test) rowOperation(s *session, n int) operation {
 	table, row := claim{resource: "t0"}, claim{fmt.Sprint("row ", n), true}
 	read := fmt.Sprintf("SELECT v FROM t0 WHERE k = %d", n)
 	var op operation
-	switch x.rng.IntN(10) {
+	switch x.rng.IntN(13) {
 	case 0:
 		if s.level != serializable {
 			return statement(read, table) // a weak reader passes all writers
@@ -70,7 +72,14 @@ func (x *Test) rowOperation(s *session, n int) operation {
 		return op
 	case 3:
 		return statement(fmt.Sprintf("INSERT INTO t0 VALUES (%d, 0) ON CONFLICT (k) DO UPDATE SET v = t0.v + 1", n), table, row)
-	case 4, 5:
+	case 4:
+		op = statement("UPDATE t0 SET v = v + 1 WHERE k < 2", table, claim{"row 0", true}, claim{"row 1", true})
+		op.blocksWhileWaiting = true
+		return op
+	case 5, 6:
+		x.inserted += 2
+		return statement(fmt.Sprintf("INSERT INTO t0 VALUES (%d, 0), (%d, 0)", x.inserted, x.inserted+1), table)
+	case 7, 8:
 		op = statement(read+" FOR UPDATE", table, row)
 	default:
 		op = statement(fmt.Sprintf("UPDATE t0 SET v = v + 1 WHERE k = %d", n), table, row)
@@ -88,7 +97,7 @@ func (x *Test) tableOperation(_ *session, n int) operation {
 		mode = oneOf(x, "SHARE", "EXCLUSIVE", "ACCESS EXCLUSIVE")
 	}
 	op := statement(fmt.Sprintf("LOCK %s IN %s MODE", table, mode), claim{table, isStrong})
-	op.needsBlock = true
+	op.needsBlock, op.blocksWhileWaiting = true, true
 	if mode == "ACCESS EXCLUSIVE" {
 		op.queue = table
 	}
@@ -114,7 +123,7 @@ func (x *Test) schemaChange() operation {
 	if !x.WeakLevels {
 		step += announceAgain
 	}
-	return operation{sql: sql, claims: []claim{{catalog, true}}, extraTime: schemaChangeSteps * step}
+	return operation{sql: sql, claims: []claim{{catalog, true}}, extraTime: schemaChangeSteps * step, blocksWhileWaiting: true}
 }
 
 // crowdSize is well above the lowest value of the knob rpc.max_calls.

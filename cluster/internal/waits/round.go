@@ -62,6 +62,7 @@ type Test struct {
 	wrapped     []*server.Server // by node, the incarnation whose transport is intercepted
 	unavailable kv.NodeID        // 0 if all nodes are healthy
 	lockedKey   keys.Key         // of the latest batch that took a lock on user data
+	inserted    int              // the number of rows that sessions were drawn to add
 	calls       int
 	events      []event
 	violation   error
@@ -69,13 +70,13 @@ type Test struct {
 
 // round is the state of one round.
 type round struct {
-	sessions    []*session
-	faults      []env.Task
-	mishap      mishap
-	mishapsLeft int
-	disturbed   bool // a fault may have made calls fail
-	hadOutage   bool
-	ordered     bool // waiters must keep their order
+	sessions          []*session
+	faults            []env.Task
+	requestFault      requestFault
+	requestFaultsLeft int
+	disturbed         bool // a fault may have made calls fail
+	hadOutage         bool
+	ordered           bool // waiters must keep their order
 }
 
 // event is a line of the log. It is formatted only after a violation.
@@ -124,7 +125,7 @@ func (x *Test) finishRound(t env.Task) {
 		if slices.ContainsFunc(x.sessions, busy) && x.violation == nil {
 			continue
 		}
-		x.mishapsLeft = 0
+		x.requestFaultsLeft = 0
 		if len(x.faults) == 0 && x.sim.Now() > x.recoveredAt {
 			break
 		}

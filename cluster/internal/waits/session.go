@@ -39,7 +39,7 @@ type step struct {
 
 // session is the script of one transaction, and its state.
 type session struct {
-	party
+	sessionState
 	client  string // "" if it runs in its gateway's process
 	gateway kv.NodeID
 	level   string // of a SQL session; "" for a key-value session
@@ -70,7 +70,7 @@ func (x *Test) start(s *session) {
 	if s.client != "" {
 		at = x.Connect(s.client, x.nodeName(s.gateway))
 	}
-	x.parties = append(x.parties, &s.party)
+	x.states = append(x.states, &s.sessionState)
 	x.log("%s starts at n%d", s.name, s.gateway)
 	s.task = at.Process.Go("waits session", func(t env.Task) {
 		if s.level == "" {
@@ -89,15 +89,16 @@ func (x *Test) call(s *session, op operation, run func() error) error {
 	}
 	x.calls++
 	x.log("%s: %s", s.name, op)
-	x.beginCall(&s.party, op, x.sim.Now())
+	x.beginCall(&s.sessionState, op, x.sim.Now())
 	err := run()
 	if s.done {
 		return errAbandoned
 	}
 	now := x.sim.Now()
 	x.log("%s returns: %v", s.name, err)
+	s.mayHandOver = s.mayHandOver || err == nil && op.timed
 	if err == nil && x.ordered {
-		x.report(x.checkOrder(&s.party, now))
+		x.report(x.checkOrder(&s.sessionState, now))
 	}
 	if err != nil && !x.isExpected(s, err) {
 		if !x.disturbed {
