@@ -17,6 +17,9 @@ const waitsPoll = 500 * time.Millisecond
 func (s *Session) WaitsTest() func(t env.Task) (calls int, mismatch, err error) {
 	c := s.client.cluster
 	cfg := waits.Config{Cluster: c, CatchUp: c.catchUp, MaxOffset: c.cfg.MaxOffset, WeakLevels: c.cfg.Isolation.Honor}
+	for _, n := range c.nodes {
+		cfg.Machines = append(cfg.Machines, n.machine.Machine)
+	}
 	for _, other := range c.clients[1:] {
 		cfg.Clients = append(cfg.Clients, other.Name())
 	}

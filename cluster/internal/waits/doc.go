@@ -24,6 +24,7 @@
 //   - The replicas of a node that has returned catch up, also in idle ranges.
 //
 // Fault model: the cluster has one region with fast disks, and no faults but those of this package.
-// They are not part of the fault plan, so -shrink cannot remove them. A violation lists the last
+// The bounds follow the knobs that bounds.go reads, and assume that no other knob slows requests.
+// The faults are not part of the fault plan, so -shrink cannot remove them. A violation lists the last
 // steps in -json.
 package waits

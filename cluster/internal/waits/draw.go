@@ -17,8 +17,8 @@ func (x *Test) drawRound() {
 	x.round, x.model = round{}, model{bounds: x.bounds}
 	x.interceptTransports()
 	// scale is the longest pause. Some pauses outlast two deadlines of a waiter's batch.
-	scale := oneOf(x, 100*time.Millisecond, 2*time.Second, 2*time.Second, 8*time.Second, min(3*batchDeadlineFactor*x.request, maxPause))
-	x.log("round with pauses of up to %v", scale)
+	longest := min(3*batchDeadlineFactor*x.request, maxPause)
+	scale := oneOf(x, 100*time.Millisecond, 2*time.Second, 2*time.Second, 8*time.Second, longest)
 	row, table, advisory := (*Test).rowOperation, (*Test).tableOperation, (*Test).advisoryOperation
 	isCrowd := false
 	switch n := x.rng.IntN(20); {
@@ -28,6 +28,7 @@ func (x *Test) drawRound() {
 	case n < 6:
 		x.drawSessions(scale, x.configureKV, (*Test).keyOperation)
 	case n < 11:
+		scale = oneOf(x, 4*time.Second, 4*time.Second, longest) // arrivals must be far enough apart to have an order
 		x.drawQueue(scale)
 	case n < 15:
 		x.drawSessions(scale, x.configureSQL, oneOf(x, row, row, row, table, advisory))
@@ -40,6 +41,7 @@ func (x *Test) drawRound() {
 			s.steps = []step{{operation: x.schemaChange()}}
 		}
 	}
+	x.log("round with pauses of up to %v", scale)
 	x.drawFaults(scale, isCrowd)
 }
 
@@ -112,9 +114,9 @@ func (x *Test) drawQueue(scale time.Duration) {
 			st.operation = draw(x, s, 0)
 		}
 		if i == 0 {
-			st.pause = scale/2 + x.uniform(scale/2)
+			st.pause = scale*3/4 + x.uniform(scale/4)
 		} else if x.chance(40) {
-			s.lockTimeout = x.timeout(scale)
+			s.lockTimeout = x.timeout(scale) + (scale / 8).Truncate(time.Millisecond)
 		}
 		s.steps = []step{st}
 	}

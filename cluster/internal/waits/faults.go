@@ -102,7 +102,7 @@ const (
 
 var errLost = errors.New("lost by a fault")
 
-// transport injects the round's requestFault into the attempts of one gateway.
+// transport injects the round's fault into the attempts of one gateway.
 type transport struct {
 	kvclient.Transport
 	x *Test
@@ -136,8 +136,9 @@ func (tr transport) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout 
 		x.sim.Schedule(x.uniform(replicationTime), "reset connections", func() { x.reset(to) })
 	}
 	br, err := tr.Transport.Send(t, to, ba, timeout)
-	if err != nil || br.Err != nil {
-		// A waiter is not in its queue until the gateway has sent it again.
+	if err != nil || br.Err != nil && br.Err.Kind != kv.LockConflict {
+		// A waiter is not in its queue until the gateway has sent it again. A lock conflict does not
+		// count, because most statements begin with an attempt that does not wait.
 		x.requeues = append(x.requeues, period{x.sim.Now(), x.sim.Now().Add(x.prompt)})
 	}
 	return br, err

@@ -26,11 +26,16 @@ func (x *Test) outages() []outage {
 	c := x.Cluster
 	stop := func(how func(name string) bool) func(env.Task, kv.NodeID) func() {
 		return func(t env.Task, node kv.NodeID) func() {
-			name := x.nodeName(node)
+			name, process := x.nodeName(node), x.Machines[node-1].Proc()
 			how(name)
-			x.require(t, server.DrainLimit+x.prompt, name+" has not stopped", func() bool { return !c.Alive(name) })
+			x.require(t, server.DrainLimit+x.prompt, name+" has not stopped", func() bool { return !process.Alive() })
 			x.abandonSessions(node)
-			return func() { c.Start(name) }
+			// The nemesis restarts each dead node after a moment. On a paused machine, it does not boot.
+			c.Pause(name)
+			return func() {
+				c.Resume(name)
+				c.Start(name)
+			}
 		}
 	}
 	cut := func(from, to []string) func() { return c.Cut(from, to, oneOf(x, nemesis.Drop, nemesis.Hold)).Heal }
@@ -61,6 +66,9 @@ func (x *Test) outages() []outage {
 
 // runOutage takes a node out, and brings it back either soon or after the others have taken over.
 func (x *Test) runOutage(t env.Task, node kv.NodeID) {
+	if !x.isHealthy(node) {
+		return // it has exited by itself, which the check deaths reports
+	}
 	o := oneOf(x, x.outages()...)
 	isLong := o.failover > 0 && x.chance(60)
 	var heal func()

@@ -33,6 +33,8 @@ type Endpoint struct {
 // Config describes the cluster under test.
 type Config struct {
 	Cluster Cluster
+	// Machines are those of the nodes 1, 2 and so on.
+	Machines []*sim.Machine
 	// Clients names the machines that the test may use and crash. Each runs one session at a time.
 	Clients []string
 	// Connect returns the process of a client, whose DB then uses only the given gateway.
