@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"simulacrum/cluster/fixture"
+	"simulacrum/cluster/internal/forced"
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
@@ -14,6 +15,7 @@ import (
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
+	"simulacrum/sim/env"
 	"simulacrum/sim/network"
 	"simulacrum/simtest/world"
 )
@@ -82,6 +84,7 @@ type Cluster struct {
 	wishes  []*wishing          // of operators, taken or not
 	asked   map[asked]*sim.Proc // ranges that nemesis asked for something, and who is at it
 	items   items
+	delayed forced.Network
 
 	lost      []lostRange // in the order of their loss
 	lostNames Namer       // of the nodes that ran when disks were destroyed
@@ -91,6 +94,9 @@ type Cluster struct {
 }
 
 var _ nemesis.Target = (*Cluster)(nil)
+
+// FrequentPaths returns the database's value for nemesis.Bounds.FrequentPaths.
+func FrequentPaths() []env.Probe { return forced.FrequentPaths() }
 
 // endpoint is what nodes and clients have in common.
 type endpoint interface {

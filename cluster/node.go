@@ -3,7 +3,6 @@ package cluster
 import (
 	"slices"
 
-	"simulacrum/cluster/internal/forced"
 	"simulacrum/cluster/internal/oldbuild"
 	"simulacrum/db/kv"
 	"simulacrum/db/server"
@@ -113,7 +112,7 @@ func (n *Node) start() {
 		n.encrypted = storage.EncryptionRequired(e)
 		cfg := n.serverConfig()
 		cfg.MoreDisks = e.MoreDisks
-		forced.Install(&cfg)
+		n.cluster.delayed.Install(&cfg)
 		var err error
 		if member != nil {
 			err = n.cluster.upgrade.boot(t, n, cfg)

@@ -35,6 +35,8 @@ type Bounds struct {
 	// Hooks allows wildcards, and the faults that need a Scheduler. Each of Probes must then be
 	// reached whether or not the plan names it.
 	Hooks bool
+	// FrequentPaths are the buggify paths among Probes that a third of all plans force, at a steady rate.
+	FrequentPaths []env.Probe
 	// Guests is set if the nodes run guest programs. Faults may then wait for their functions, log
 	// lines and syncs, unless Probes is empty.
 	Guests bool
@@ -110,6 +112,7 @@ func (g *swarm) mixedFaults(initial swarm) {
 	g.reboots(on)
 	g.rots(on)
 	g.precise()
+	g.frequentPaths()
 	g.guestFaults(initial)
 	g.powerLossesAtEachProbe(initial)
 }

@@ -298,7 +298,7 @@ func (r *Resolved) bounds(m nemesis.Model, probes []env.Probe) nemesis.Bounds {
 	finalization := slices.DeleteFunc(server.UpgradeProbes(), func(p env.Probe) bool { return !slices.Contains(probes, p) })
 	probes = slices.DeleteFunc(r.withoutUnreachableDiskProbes(probes), func(p env.Probe) bool { return slices.Contains(finalization, p) })
 	return nemesis.Bounds{Lease: r.Lease, Election: r.Election, Model: m, Probes: probes, Hooks: true, ApplicationProbes: r.Scenario.applicationProbes(), Committed: conn.ProbeCommitted,
-		FinalizationProbes: finalization, VersionReceived: server.ProbeVersionReceived, RaceEvents: r.raceEvents()}
+		FinalizationProbes: finalization, VersionReceived: server.ProbeVersionReceived, RaceEvents: r.raceEvents(), FrequentPaths: cluster.FrequentPaths()}
 }
 
 // raceEvents returns the events that races can cause, or nil if an application runs beside the database.

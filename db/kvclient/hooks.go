@@ -19,6 +19,7 @@ const (
 const (
 	BuggifyLoseAnswer  env.Probe = env.BuggifyPrefix + "lose-answer"
 	BuggifyLateRequest env.Probe = env.BuggifyPrefix + "late-request"
+	BuggifyLateCopy    env.Probe = env.BuggifyPrefix + "late-copy"
 )
 
 // Kinds of messages that faults can hold or drop at the node that serves the request.
@@ -38,6 +39,7 @@ func HookProbes() []env.Probe {
 	return []env.Probe{
 		BuggifyLoseAnswer, BuggifyLateRequest, buggifyStaleRange, buggifyRetry, buggifyFailRefresh,
 		messageCommit, messageCommitAnswer, messageResolve, messagePush, messageTxnHeartbeat, roleGateway,
+		BuggifyLateCopy,
 	}
 }
 

@@ -69,10 +69,7 @@ func (m *commits) add(all []Commit) {
 	for i := range all {
 		c := &all[i]
 		if len(m.young) >= commitsKept {
-			m.forgotten = m.forgotten.Forward(m.oldHighest)
-			m.oldHighest, m.youngHighest = m.youngHighest, hlc.Timestamp{}
-			m.young, m.old = m.old, m.young
-			clear(m.young)
+			m.dropOldGeneration()
 		}
 		if m.young == nil {
 			m.young = make(map[keys.TxnID]hlc.Timestamp)
@@ -80,6 +77,14 @@ func (m *commits) add(all []Commit) {
 		m.young[c.ID] = c.At
 		m.youngHighest = m.youngHighest.Forward(c.MinTS)
 	}
+}
+
+// dropOldGeneration forgets the older commits, and starts an empty generation.
+func (m *commits) dropOldGeneration() {
+	m.forgotten = m.forgotten.Forward(m.oldHighest)
+	m.oldHighest, m.youngHighest = m.youngHighest, hlc.Timestamp{}
+	m.young, m.old = m.old, m.young
+	clear(m.young)
 }
 
 // find is the timestamp at which a transaction was committed. If that is empty it was not, or, unless known, it may have been forgotten, or have

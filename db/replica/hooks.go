@@ -3,6 +3,7 @@ package replica
 import (
 	"go.etcd.io/raft/v3/raftpb"
 
+	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/sim/env"
 )
@@ -16,6 +17,12 @@ const (
 	buggifyForgetLocks    env.Probe = env.BuggifyPrefix + "forget-locks"
 	buggifyAbandonLease   env.Probe = env.BuggifyPrefix + "abandon-lease"
 	buggifyRefuse         env.Probe = env.BuggifyPrefix + "refuse-request"
+)
+
+// Forced paths that the simulator draws more often than others.
+const (
+	BuggifyFutureWrite   env.Probe = env.BuggifyPrefix + "future-write"
+	BuggifyForgetCommits env.Probe = env.BuggifyPrefix + "forget-commits"
 )
 
 // Forced paths that the simulator implements with an Interceptor.
@@ -47,6 +54,7 @@ func HookProbes() []env.Probe {
 		buggifyForgetReads, buggifyForgetLocks, buggifyAbandonLease, buggifyRefuse,
 		messageVote, messageAppend, messageAppendAnswer, messageHeartbeat, messageClosed,
 		roleLeader, roleLeaseholder, roleLearner,
+		BuggifyFutureWrite, BuggifyForgetCommits,
 	}
 }
 
@@ -101,6 +109,42 @@ func (r *Replica) buggifyRequest(ba *kv.BatchRequest) *kv.Error {
 		return r.errorf(kv.NodeUnavailable, "refused by a fault")
 	}
 	return nil
+}
+
+// buggifyEvaluation lets faults act just before the leaseholder evaluates a batch. The store may forget
+// the commit about which a rollback asks, as a busy one does within seconds. A write may land in the future.
+func (r *Replica) buggifyEvaluation(ba *kv.BatchRequest) {
+	if end := ba.EndTxn(); end != nil && !end.Commit && env.Buggify(r.cfg.Env, BuggifyForgetCommits) {
+		r.cfg.commits.dropOldGeneration()
+		r.cfg.commits.dropOldGeneration()
+	}
+	for _, q := range ba.Requests {
+		if q.Method().Intents() {
+			r.buggifyWrite(q.Span())
+			return
+		}
+	}
+}
+
+// buggifyWrite lets a fault mark a span as read in the future, as a transaction does that has written to a
+// global table. The write then lands above the mark, and takes its transaction there. No such transaction
+// reads system keys.
+func (r *Replica) buggifyWrite(span keys.Span) {
+	p := r.cfg.Env
+	if k, _ := keys.Addr(span.Key); k.Less(keys.SystemEnd) || !env.Buggify(p, BuggifyFutureWrite) {
+		return
+	}
+	// Half of the marks are as far ahead as a global table. The others lie within the uncertainty
+	// intervals of readers, and delay the commit less.
+	lead := r.cfg.Clock.MaxOffset() + r.cfg.Tunables.ClosedLead
+	if random := p.Rand(string(BuggifyFutureWrite)); random.IntN(2) == 0 {
+		lead >>= 1 + random.IntN(6)
+	}
+	now := r.cfg.Clock.Present()
+	for lead > 0 && !r.leaseCovers(now.Add(lead)) { // no read is served beyond the lease
+		lead = lead * 3 / 4
+	}
+	r.reads.Add(span, now.Add(lead), keys.TxnID{})
 }
 
 // buggifyDrop reports whether a fault drops a proposal, as Raft may. Commands that change the range

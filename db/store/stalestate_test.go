@@ -101,13 +101,34 @@ func TestReadQueuedBehindSplitIsRedirected(t *testing.T) {
 func TestLeaseWithoutCacheProtectsReadsAheadOfClock(t *testing.T) {
 	r := newRules(t, 3, nil)
 	r.run(time.Second)
+	lease := r.loseTimestampCache()
+	if floor, _ := r.at.store.Replica(1).CachedRead(keys.Span{Key: key("k")}); floor.Less(lease.Start.Add(maxOffset)) {
+		t.Errorf("a lease that starts at %s allows writes above %s", lease.Start, floor)
+	}
+}
+
+// A transaction that has written to a global table reads further ahead than the maximum offset, also
+// on a node that has no replica of that table.
+func TestLeaseWithoutCacheProtectsReadsOfGlobalWriters(t *testing.T) {
+	r := newRules(t, 3, nil)
+	r.run(time.Second)
+	readAt := r.at.clock.Now().Add(maxOffset + r.at.store.rcfg.Tunables.ClosedLead)
+	r.ok(r.begin(readAt), get("k"))
+	r.loseTimestampCache()
+	if at := r.ok(r.begin(r.at.clock.Now()), put("k", "v")).Txn.WriteTS; at.LessEq(readAt) {
+		t.Errorf("a write at %s invalidates the read at %s", at, readAt)
+	}
+}
+
+// loseTimestampCache reloads the leaseholder's replica, and returns the lease that it then acquires.
+func (r *ruleCluster) loseTimestampCache() kv.Lease {
 	s := r.at.store
 	old := s.Replica(1)
 	r.at.proc.Go("reload", func(env.Task) { // as snapshots.create does
 		s.drop(old)
 		loaded, err := replica.Load(&s.rcfg, old.Desc())
 		if err != nil {
-			t.Error(err)
+			r.t.Error(err)
 			return
 		}
 		s.add(loaded)
@@ -117,9 +138,7 @@ func TestLeaseWithoutCacheProtectsReadsAheadOfClock(t *testing.T) {
 	r.ok(nil, get("other"))
 	lease := s.Replica(1).State().Lease
 	if lease.Sequence == old.State().Lease.Sequence {
-		t.Fatal("the replica has kept its lease")
+		r.t.Fatal("the replica has kept its lease")
 	}
-	if floor, _ := s.Replica(1).CachedRead(keys.Span{Key: key("k")}); floor.Less(lease.Start.Add(maxOffset)) {
-		t.Errorf("a lease that starts at %s allows writes above %s", lease.Start, floor)
-	}
+	return lease
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/cluster/internal/forced"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
@@ -270,6 +271,21 @@ func (x *Test) buggifyAll() {
 		x.log("%s for %s", path, d)
 		for _, m := range x.Machines {
 			x.healAfter(d, x.Cluster.Buggify(m.Name(), path, 0).Heal)
+		}
+	}
+}
+
+// forceFrequentPaths forces each of the frequent paths at the start of a quarter of the rounds. The rate
+// is high, because a round has only a few dozen batches.
+func (x *Test) forceFrequentPaths(intN func(int) int) {
+	for _, path := range forced.FrequentPaths() {
+		if intN(4) > 0 {
+			continue
+		}
+		d := pick(intN, requestLimit/3, requestLimit, 3*requestLimit)
+		x.log("%s for %s", path, d)
+		for _, m := range x.Machines {
+			x.healAfter(d, x.Cluster.Buggify(m.Name(), path, always/3).Heal)
 		}
 	}
 }

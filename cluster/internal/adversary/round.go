@@ -210,6 +210,7 @@ func (x *Test) drawRound(withFaults bool) {
 		if source("buggify")(100) < 25 {
 			x.buggifyAll()
 		}
+		x.forceFrequentPaths(source("frequent paths"))
 		for range 1 + x.rng.IntN(4) {
 			x.moves = append(x.moves, oneOf(x, x.repertoire...))
 		}

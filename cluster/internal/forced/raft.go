@@ -10,16 +10,18 @@ import (
 )
 
 // raftInterceptors implements replica.Interceptors.
-type raftInterceptors struct{}
+type raftInterceptors struct{ sender *sender }
 
-func (raftInterceptors) ForReplica(r replica.Intercepted) replica.Interceptor {
-	return &raftInterceptor{replica: r}
+func (all raftInterceptors) ForReplica(r replica.Intercepted) replica.Interceptor {
+	return &raftInterceptor{replica: r, sender: all.sender}
 }
 
 // raftInterceptor forces the paths miss-range-change and extra-snapshot on one replica.
 type raftInterceptor struct {
-	replica replica.Intercepted
-	missed  missedChange
+	replica       replica.Intercepted
+	missed        missedChange
+	sender        *sender
+	leaseSequence int64 // at the last call of Applied
 }
 
 // missedChange is the state of miss-range-change. The replica loses Raft messages so that it learns
@@ -97,10 +99,16 @@ func (x *raftInterceptor) requestSnapshotLater() {
 	})
 }
 
-// Applied lets a fault send a snapshot that no follower needs. That happens by itself when a snapshot
-// waits for its turn while the follower catches up.
+// Applied releases the late requests that wait for a new lease. It also lets a fault send a snapshot that
+// no follower needs. That happens by itself when a snapshot waits for its turn while the follower catches up.
 func (x *raftInterceptor) Applied() {
 	r := x.replica
+	if lease := &r.State().Lease; lease.Sequence != x.leaseSequence {
+		x.leaseSequence = lease.Sequence
+		if lease.Replica.ReplicaID == r.Self().ReplicaID {
+			x.sender.leaseAcquired(r.RangeID(), lease.Replica.NodeID)
+		}
+	}
 	if !r.IsLeader() || !env.Buggify(r.Config().Env, replica.BuggifyExtraSnapshot) {
 		return
 	}
