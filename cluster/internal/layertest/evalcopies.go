@@ -3,6 +3,7 @@ package layertest
 import (
 	"slices"
 
+	"simulacrum/cluster/internal/forced"
 	"simulacrum/db/concurrency"
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
@@ -42,7 +43,7 @@ func (r *evalHistory) sendLateCopies() {
 		if r.err != nil || r.chance(2) {
 			continue
 		}
-		earlier := slices.DeleteFunc(slices.Clone(r.sent), func(ba *kv.BatchRequest) bool { return subjectOf(ba) != event.txn })
+		earlier := slices.DeleteFunc(slices.Clone(r.sent), func(ba *kv.BatchRequest) bool { return forced.SubjectOf(ba) != event.txn })
 		if len(earlier) == 0 {
 			continue
 		}
@@ -53,29 +54,6 @@ func (r *evalHistory) sendLateCopies() {
 		r.log("a copy arrives after the %s", event.kind)
 		r.send(ba, false)
 	}
-}
-
-// subjectOf returns the transaction that sends a batch, or that its first request is about. It
-// returns the zero ID if there is none.
-func subjectOf(ba *kv.BatchRequest) kv.TxnID {
-	if ba.Txn != nil {
-		return ba.Txn.ID
-	}
-	switch q := ba.Requests[0].(type) {
-	case *kv.PushTxnRequest:
-		return q.Pushee.ID
-	case *kv.QueryTxnRequest:
-		return q.Txn.ID
-	case *kv.QueryIntentRequest:
-		return q.Txn.ID
-	case *kv.RecoverTxnRequest:
-		return q.Txn.ID
-	case *kv.ResolveIntentRequest:
-		return q.Txn.ID
-	case *kv.ResolveIntentRangeRequest:
-		return q.Txn.ID
-	}
-	return kv.TxnID{}
 }
 
 // noteOutcomes records an event for each of the changed records that is staging, committed or aborted.
@@ -97,6 +75,31 @@ func (r *evalHistory) retry() {
 	n := r.draw(len(r.txns), "txn")
 	r.restartTxn(n)
 	r.events = append(r.events, txnEvent{retryEvent, r.txns[n].ID})
+}
+
+// beginWithRecord begins a transaction that writes its record no later than its first lock. If the
+// record is refused, the coordinator tries again under the same ID, with a later MinTS.
+func (r *evalHistory) beginWithRecord() {
+	if len(r.anchors) == maxEvalTxns {
+		return
+	}
+	n := r.draw(len(r.txns), "txn")
+	r.replace(n)
+	t := r.txns[n]
+	if r.chance(2) {
+		r.changeLease(t.MinTS)
+	}
+	ba := r.txnBatch(n, r.draw(2, "requests"))
+	ba.Requests = slices.Insert(ba.Requests, 0, kv.Request(&kv.HeartbeatTxnRequest{Key: t.Key, Now: t.MinTS}))
+	if tombstone := r.replica.markers[t.ID[0]].tombstone.TS; t.MinTS.LessEq(tombstone) {
+		refused := *ba
+		refused.Txn = t.Clone()
+		r.send(&refused, false)
+		t.MinTS = tombstone.Next()
+		r.promises[t.ID[0]].renewedMinTS = t.MinTS
+		r.events = append(r.events, txnEvent{retryEvent, t.ID})
+	}
+	r.sendAs(n, ba)
 }
 
 // changeLease starts a new lease. A transfer keeps the timestamp cache. After an expiry or a power

@@ -28,6 +28,8 @@ type txnPromises struct {
 	stagedBy    *kv.EndTxnRequest // nil unless the promise of a staged commit holds
 	// newestEpoch is the highest that a request has shown. A restart gives up the earlier ones.
 	newestEpoch int32
+	// renewedMinTS is set if the coordinator has given up an earlier MinTS, before its first lock.
+	renewedMinTS hlc.Timestamp
 }
 
 // attempt is an epoch of a transaction with a timestamp.
@@ -54,20 +56,20 @@ func (all *promises) observe(ba *kv.BatchRequest, responses []kv.Response, txn *
 			err = all.of(&ba.Txn.TxnMeta).ended(q, responses[i].(*kv.EndTxnResponse), txn)
 		case *kv.PushTxnRequest:
 			p, pushee := all.of(&q.Pushee), &responses[i].(*kv.PushTxnResponse).Pushee
-			err = p.reported(pushee.Status, attemptOf(&pushee.TxnMeta))
+			err = p.reportedToOthers(pushee)
 			if !pushee.Status.Finalized() {
 				// The pusher reads below the reported timestamp, without the transaction's writes.
 				p.pushes = append(p.pushes, attempt{pushee.Epoch, pushee.WriteTS.Backward(q.PushTo)})
 			}
 		case *kv.QueryTxnRequest:
 			t := &responses[i].(*kv.QueryTxnResponse).Txn
-			err = all.of(&q.Txn).reported(t.Status, attemptOf(&t.TxnMeta))
+			err = all.of(&q.Txn).reportedToOthers(t)
 		case *kv.RecoverTxnRequest:
 			p, t := all.of(&q.Txn), &responses[i].(*kv.RecoverTxnResponse).Recovered
 			if !q.ImplicitlyCommitted && attemptOf(&q.Txn) == p.staged {
 				p.stagedBy = nil // a write is missing, so the commit was never acknowledged
 			}
-			err = p.reported(t.Status, attemptOf(&t.TxnMeta))
+			err = p.reportedToOthers(t)
 		}
 	}
 	return err
@@ -91,6 +93,15 @@ func (p *txnPromises) ended(q *kv.EndTxnRequest, response *kv.EndTxnResponse, tx
 	}
 	p.staged, p.stagedBy = at, q
 	return p.checkCommit(at)
+}
+
+// reportedToOthers is reported for the response to a push, a query or a recovery. The abort of a MinTS
+// under which the transaction had no locks promises nothing.
+func (p *txnPromises) reportedToOthers(t *kv.Txn) error {
+	if t.Status == kv.Aborted && t.MinTS.Less(p.renewedMinTS) {
+		return nil
+	}
+	return p.reported(t.Status, attemptOf(&t.TxnMeta))
 }
 
 // reported checks and records the state of the transaction in a response.

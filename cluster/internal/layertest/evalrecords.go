@@ -93,6 +93,9 @@ func (p *prediction) heartbeat(q *kv.HeartbeatTxnRequest) *kv.Error {
 	} else if !exists {
 		t.LastHeartbeat, t.IgnoredSeqs = p.txn.LastHeartbeat, p.txn.IgnoredSeqs
 	}
+	if p.txn.MinTS.Less(t.MinTS) {
+		return kv.AbortedError(kv.AbortNoRecord, "") // a copy from before the renewal
+	}
 	if !t.Status.Finalized() {
 		t.LastHeartbeat = t.LastHeartbeat.Forward(q.Now)
 		p.publish(t, true, kv.TxnID{})
@@ -108,7 +111,9 @@ func (p *prediction) end(q *kv.EndTxnRequest, actual kv.Response) (kv.Response, 
 	if old.Status == kv.Committed || old.Status != kv.Aborted && old.Epoch > p.txn.Epoch {
 		return nil, refusal(kv.TransactionStatus)
 	}
-	p.txn.LastHeartbeat = p.txn.LastHeartbeat.Forward(old.LastHeartbeat)
+	if exists {
+		p.txn.LastHeartbeat = p.txn.LastHeartbeat.Forward(old.LastHeartbeat)
+	}
 	if !q.Commit {
 		return p.rollback(q, old, exists)
 	}

@@ -76,7 +76,8 @@ func (x *lockTest) deliverCopy() {
 	}
 }
 
-// begin returns a transaction with the next ID, and a drawn priority and isolation level.
+// begin returns a transaction with the next ID, and a drawn priority and isolation level. Some
+// transactions have renewed their MinTS.
 func (x *lockTest) begin() *kv.Txn {
 	x.lastID++
 	ts := hlc.Timestamp{Wall: lockReadTS}
@@ -89,7 +90,19 @@ func (x *lockTest) begin() *kv.Txn {
 	if x.mixed {
 		txn.Isolation = []kv.Isolation{kv.Serializable, kv.RepeatableRead, kv.ReadCommitted}[x.rng.IntN(3)]
 	}
+	if x.rng.IntN(8) == 0 {
+		x.log("%s is aborted before its first lock, and renews its MinTS", kv.FormatTxnID(txn.ID))
+		x.seq.OnTxnUpdated(abortedBeforeRenewal(txn))
+	}
 	return txn
+}
+
+// abortedBeforeRenewal returns an earlier state of a transaction, in which its record was refused. A
+// coordinator without locks then tries again under the same ID, with a later MinTS.
+func abortedBeforeRenewal(txn *kv.Txn) *kv.Txn {
+	earlier := txn.Clone()
+	earlier.Status, earlier.MinTS = kv.Aborted, txn.MinTS.Prev()
+	return earlier
 }
 
 // PushTxn implements concurrency.Transactions. The pushee is always alive.
