@@ -63,6 +63,7 @@ func (s *Session) AdversaryTest(withFaults func() bool) func(t env.Task) (calls 
 	for _, e := range raceEvents() {
 		cfg.Events = append(cfg.Events, e.name)
 	}
+	cfg.Delayed = &c.delayed
 	test := adversary.New(cfg)
 	var round *env.Promise[struct{}]
 	var unreported int

@@ -5,9 +5,8 @@ import (
 	"time"
 )
 
-// reboots has nodes come back by another clock than they went by: it is set while they are
-// down, mostly back, and they are down for hardly longer than a start takes. What they gave out
-// before, such as leases and the timestamps of reads, may then lie in their future.
+// reboots draws short crashes during which the node's clock is set, mostly back. The leases and
+// read timestamps from before the crash may then lie in the node's future.
 func (g *swarm) reboots(on []Family) {
 	if !slices.Contains(on, Clock) || !slices.Contains(g.Families, Process) {
 		return
@@ -15,6 +14,10 @@ func (g *swarm) reboots(on []Family) {
 	for range g.IntN(1 + 3*g.Strength) {
 		n := g.node().Name
 		set := Fault{Kind: ClockOffset, Who: [][]string{{n}}, Times: 1, For: g.length(), By: g.jump(n)}
+		if g.BeyondMaxOffset && g.Model.Topology.Ranges > 0 && g.one(2) {
+			// A jump is measured in maximum offsets, but the leases of ranges are much older than that.
+			set.By = -g.between(g.Lease/2, 4*g.Lease)
+		}
 		set.At.T = g.From + g.below(g.To-g.From)
 		if !g.accept(set) {
 			continue

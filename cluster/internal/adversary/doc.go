@@ -6,6 +6,7 @@
 //	points.go                holds a task before or after a batch, at a wait or at a probe
 //	moves.go                 what happens meanwhile: a conflict, a split, a lost message, a crash
 //	lag.go, interrupt.go     moves of several steps: a lagging follower, one range operation within another
+//	late.go                  late copies of requests, and timestamps ahead of the clock
 //	model.go                 replays each attempt on the versions that the Raft logs have committed
 //
 // A round draws its keys, calls and moves, and makes only a few moves. All faults then heal, and every

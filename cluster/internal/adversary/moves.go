@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/cluster/internal/forced"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
@@ -56,6 +55,9 @@ func (x *Test) allMoves() (all []weighted[move]) {
 		events = slices.Concat(x.Events, []string{"merge", "merge", "merge", "lease-transfer", "lease-transfer", "lease-transfer", "snapshot"})
 		add(3, "intercept messages", (*Test).intercept)
 		add(12, "let a follower lag", (*Test).lag)
+		add(4, "let the leaseholder lag", func(x *Test, t env.Task, at target) {
+			x.lagBehindOwn(t, at.rangeID, x.drawOperation(laggingOperations))
+		})
 		add(1, "drain", (*Test).drain)
 		add(3, "cut links", (*Test).cut)
 		add(2, "transfer leadership", (*Test).transferLeadership)
@@ -271,21 +273,6 @@ func (x *Test) buggifyAll() {
 		x.log("%s for %s", path, d)
 		for _, m := range x.Machines {
 			x.healAfter(d, x.Cluster.Buggify(m.Name(), path, 0).Heal)
-		}
-	}
-}
-
-// forceFrequentPaths forces each of the frequent paths at the start of a quarter of the rounds. The rate
-// is high, because a round has only a few dozen batches.
-func (x *Test) forceFrequentPaths(intN func(int) int) {
-	for _, path := range forced.FrequentPaths() {
-		if intN(4) > 0 {
-			continue
-		}
-		d := pick(intN, requestLimit/3, requestLimit, 3*requestLimit)
-		x.log("%s for %s", path, d)
-		for _, m := range x.Machines {
-			x.healAfter(d, x.Cluster.Buggify(m.Name(), path, always/3).Heal)
 		}
 	}
 }

@@ -113,9 +113,12 @@ func (x *Test) drawSeries(p point) (series []move) {
 	return series
 }
 
+// mayMove reports whether the round has moves and time left. Checks of liveness expect rounds to end.
+func (x *Test) mayMove() bool { return x.movesLeft > 0 && x.sim.Now() <= x.startedAt.Add(2*maxHold) }
+
 // visit may start a series of moves, and hold the running task meanwhile.
 func (x *Test) visit(p point, at target) {
-	if x.movesLeft == 0 || x.sim.Now() > x.startedAt.Add(2*maxHold) { // checks of liveness expect rounds to end
+	if !x.mayMove() {
 		return
 	}
 	series := x.drawSeries(p)
@@ -133,6 +136,9 @@ func (x *Test) visit(p point, at target) {
 	}
 	task := x.sim.Go(adversaryTask, func(t env.Task) {
 		for _, m := range series {
+			if x.readsAhead {
+				x.readAhead(t)
+			}
 			m.do(x, t, at)
 		}
 		if hold != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/cluster/internal/forced"
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
@@ -54,6 +55,8 @@ type Config struct {
 	Events    []string
 	MaxOffset time.Duration
 	Swarm     *swarm.Choices // may be nil
+	// Delayed has the late requests of the cluster. It may be nil.
+	Delayed *forced.Network
 }
 
 const (
@@ -111,6 +114,7 @@ type round struct {
 	healedAt   sim.Time // of the last fault
 	batches    int
 	lagged     bool // a follower has missed changes of its range
+	readsAhead bool // each move follows a call of readAhead
 }
 
 // step is a line of the log. It is formatted only after a violation.
@@ -136,6 +140,9 @@ func New(cfg Config) *Test {
 	x.repertoire = drawMix(x.rng.IntN, x.allMoves())
 	for i := range len(x.Machines) - 1 {
 		x.stepClock(nil, target{node: kv.NodeID(i + 1)})
+	}
+	if cfg.Delayed != nil {
+		cfg.Delayed.Surround = x.surroundLateRequest
 	}
 	s.OnWait(func(p *sim.Proc, name string) {
 		if strings.HasPrefix(name, interruptedTask) {
@@ -211,6 +218,7 @@ func (x *Test) drawRound(withFaults bool) {
 			x.buggifyAll()
 		}
 		x.forceFrequentPaths(source("frequent paths"))
+		x.readsAhead = source("reads ahead")(100) < 25
 		for range 1 + x.rng.IntN(4) {
 			x.moves = append(x.moves, oneOf(x, x.repertoire...))
 		}

@@ -124,7 +124,12 @@ func (s *sender) deliver(d *delayedRequest) *env.Promise[struct{}] {
 	served := new(env.Promise[struct{}])
 	s.p.Go("late request", func(t env.Task) {
 		env.SetRange(s.p, int64(d.rangeID))
-		_, _ = s.send(t, d.to, ba, d.timeout) // the sender has given up on the response
+		send := func() { _, _ = s.send(t, d.to, ba, d.timeout) } // the sender has given up on the response
+		if surround := s.network.Surround; surround != nil {
+			surround(t, ba, send)
+		} else {
+			send()
+		}
 		served.Resolve(struct{}{}, nil)
 	})
 	return served

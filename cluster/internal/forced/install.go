@@ -1,6 +1,7 @@
 package forced
 
 import (
+	"simulacrum/db/kv"
 	"simulacrum/db/kvclient"
 	"simulacrum/db/replica"
 	"simulacrum/db/server"
@@ -10,6 +11,9 @@ import (
 // Network holds the requests that are delayed between the nodes of one cluster. They outlive their
 // senders. The zero value is ready to use.
 type Network struct {
+	// Surround, if set, is called in the task of each late request, and must call deliver once.
+	Surround func(t env.Task, ba *kv.BatchRequest, deliver func())
+
 	delayed []*delayedRequest // oldest first
 }
 
