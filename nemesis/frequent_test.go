@@ -29,3 +29,16 @@ func TestFrequentPathsAreInAThirdOfPlans(t *testing.T) {
 		t.Errorf("%d plans without probes force the path", n)
 	}
 }
+
+func TestRebootSetsClockBackPastLeases(t *testing.T) {
+	b := hookBounds()
+	b.BeyondMaxOffset = true
+	for seed := range uint64(20) {
+		g := newSwarm(rand.New(rand.NewPCG(seed, 0)), b)
+		g.reboots([]Family{Clock})
+		if slices.ContainsFunc(g.plan.Faults, func(f Fault) bool { return f.By < -2*b.Lease }) {
+			return
+		}
+	}
+	t.Error("no clock is set back by two lease durations")
+}

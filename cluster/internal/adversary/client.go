@@ -107,6 +107,8 @@ func (c *client) runAttempt() error {
 		}
 	}
 	switch {
+	case c.commitsInParallel && c.chance(80):
+		return c.commit(c.newPut(c.drawKey()), c.newPut(slices.MaxFunc(c.keys, keys.Key.Compare)))
 	case len(c.attempt.batches) == 0 || c.chance(50):
 		return c.commit(c.drawRequests()...)
 	case c.chance(85):

@@ -2,11 +2,13 @@ package adversary
 
 import (
 	"encoding/binary"
+	"slices"
 	"time"
 
 	"simulacrum/cluster/internal/forced"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/db/kvclient"
 	"simulacrum/db/replica"
 	"simulacrum/db/server"
 	"simulacrum/sim/env"
@@ -15,11 +17,11 @@ import (
 // readAheadLimit is how long a series waits for readAhead, which the held task may block.
 const readAheadLimit = 10 * time.Millisecond
 
-// forceFrequentPaths forces each of the frequent paths at the start of a third of the rounds. The rate
+// forceFrequentPaths forces each of the frequent paths at the start of a quarter of the rounds. The rate
 // is high, because a round has only a few dozen batches.
 func (x *Test) forceFrequentPaths(intN func(int) int) {
 	for _, path := range forced.FrequentPaths() {
-		if intN(3) > 0 {
+		if intN(4) > 0 {
 			continue
 		}
 		d := pick(intN, requestLimit/3, requestLimit, 3*requestLimit)
@@ -29,6 +31,40 @@ func (x *Test) forceFrequentPaths(intN func(int) int) {
 		}
 	}
 }
+
+// favorParallelCommits shapes the round for the longest form of the commit protocol. It needs plain writes
+// in two ranges, which few drawn transactions have. Late copies matter most to it, since
+// its outcome depends on locks and not only on the record.
+func (x *Test) favorParallelCommits() {
+	x.commitsInParallel = true
+	x.levels = []kv.TxnOptions{{}}
+	x.calls = append(x.calls, slices.Repeat([]call{(*client).sendBlockedBatch}, 1+len(x.calls)/2)...)
+	k := slices.MaxFunc(x.keys, keys.Key.Compare)
+	x.spawn(func(t env.Task, _ *server.Server) { x.splitAt(t, k) })
+	for _, m := range x.Machines {
+		x.healAfter(2*requestLimit, x.Cluster.Buggify(m.Name(), kvclient.BuggifyLateCopy, always/2).Heal)
+	}
+}
+
+// sendBlockedBatch sends a request that fails at a lock, which is then released. The transaction
+// continues without the request, but a late copy of it can succeed.
+func (c *client) sendBlockedBatch() error {
+	k, noWait := c.drawKey(), kv.Header{WaitPolicy: kv.WaitError}
+	blocker := c.begin(c.task, c.gateway, kv.TxnOptions{})
+	// Any outcome is allowed. Waiting for the client's own lock would be a deadlock that no node can see.
+	_ = blocker.send(blocker.tx, &batch{header: noWait, requests: []kv.Request{c.newPut(k)}, visible: allBatches})
+	// The lock has a time limit for the same reason: the request's proofs and refreshes may wait.
+	var sent env.Promise[struct{}]
+	defer sent.Resolve(struct{}{}, nil)
+	c.gateway.Env().Go(adversaryTask, func(t env.Task) {
+		_, _ = sent.Wait(t, "blocked batch", requestLimit)
+		blocker.tx.Rollback(t)
+	})
+	q := oneOf(c.Test, c.newPut(k), oneOf(c.Test, c.requests...)(c.Test, k))
+	return c.send(c.tx, &batch{header: noWait, requests: []kv.Request{q}, visible: c.visible})
+}
+
+func (x *Test) newPut(k keys.Key) kv.Request { return &kv.PutRequest{Key: k, Value: x.newValue()} }
 
 // surroundLateRequest makes moves around a late request that locks keys. By itself such a request mostly
 // repeats what is there. It differs if a read has moved it, and does harm if another transaction meets

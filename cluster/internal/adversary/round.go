@@ -115,6 +115,8 @@ type round struct {
 	batches    int
 	lagged     bool // a follower has missed changes of its range
 	readsAhead bool // each move follows a call of readAhead
+
+	commitsInParallel bool // see favorParallelCommits
 }
 
 // step is a line of the log. It is formatted only after a violation.
@@ -218,6 +220,9 @@ func (x *Test) drawRound(withFaults bool) {
 			x.buggifyAll()
 		}
 		x.forceFrequentPaths(source("frequent paths"))
+		if source("parallel commits")(100) < 25 {
+			x.favorParallelCommits()
+		}
 		x.readsAhead = source("reads ahead")(100) < 25
 		for range 1 + x.rng.IntN(4) {
 			x.moves = append(x.moves, oneOf(x, x.repertoire...))
