@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"simulacrum/cluster"
+	"simulacrum/cluster/internal/forced"
 	"simulacrum/db/replica"
 	"simulacrum/db/rpc"
 	"simulacrum/internal/soak"
@@ -26,6 +27,7 @@ var simulated = []sharing.Allowed{
 	sharing.Allow[env.Process]("the same"),
 	sharing.Allow[env.Scheduler]("the same"),
 	sharing.Allow[env.Conn]("a connection has two ends"),
+	sharing.Allow[*forced.Network]("late requests belong to the network, which holds them as bytes"),
 	sharing.Allow[env.Task]("tasks belong to the kernel"),
 	sharing.Allow[vfs.FS]("the disk, which knows the kernel"),
 	sharing.Allow[vfs.File]("the same"),
