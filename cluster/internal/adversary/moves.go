@@ -55,6 +55,9 @@ func (x *Test) allMoves() (all []weighted[move]) {
 		events = slices.Concat(x.Events, []string{"merge", "merge", "merge", "lease-transfer", "lease-transfer", "lease-transfer", "snapshot"})
 		add(3, "intercept messages", (*Test).intercept)
 		add(12, "let a follower lag", (*Test).lag)
+		add(4, "let the leaseholder lag", func(x *Test, t env.Task, at target) {
+			x.lagBehindOwn(t, at.rangeID, x.drawOperation(laggingOperations))
+		})
 		add(1, "drain", (*Test).drain)
 		add(3, "cut links", (*Test).cut)
 		add(2, "transfer leadership", (*Test).transferLeadership)
