@@ -217,6 +217,11 @@ func (s *Scenario) drawKnob(rng *rand.Rand, k *env.Knob) int64 {
 		if _, parts := s.wanted(); slices.ContainsFunc(parts, func(p part) bool { return p.config.GlobalReads }) {
 			return max(spec.DrawKnob(rng, k), int64(minGlobalStepTimeout))
 		}
+	case "txn.resolve.batch", "txn.recovery.batch":
+		// Key-value workloads have a few locks per transaction, so only tiny batches fan out.
+		if !s.speaksSQL() && rng.IntN(3) == 0 {
+			return 1 + rng.Int64N(2)
+		}
 	case "rpc.ping_interval", "gossip.interval":
 		return drawIdlePeriod(rng, k)
 	case "allocator.interval", "consistency.interval", "replicagc.interval":

@@ -3,6 +3,7 @@ package concurrency
 import (
 	"time"
 
+	"simulacrum/db/internal/fanout"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/sim/env"
@@ -56,20 +57,25 @@ func (s *Sequencer) noteOpen(id kv.TxnID) {
 	}
 }
 
-// checkHolders asks for the status of the unchecked holders, all at once, and releases the skipped
+// checkHolders asks for the status of the unchecked holders in parallel, and releases the skipped
 // locks of those that have finished. The request holds no latches.
 func (s *Sequencer) checkHolders(t env.Task, tk *Ticket) *kv.Error {
 	locks, pusher := tk.skips.unchecked, tk.req.meta()
 	tk.skips.unchecked = nil
 	deadline := s.cfg.Env.Mono() + maxHolderWait
 	statuses := map[kv.TxnID]*env.Promise[*kv.Txn]{} // never iterated
-	for _, l := range locks {
+	fan := fanout.New(s.cfg.Env, fanout.Resolution, len(locks))
+	for i, l := range locks {
 		if statuses[l.Txn.ID] != nil {
 			continue
 		}
 		status := new(env.Promise[*kv.Txn])
 		statuses[l.Txn.ID] = status
-		child := s.cfg.Env.Go("push", func(t env.Task) { status.Resolve(s.finishedHolder(t, pusher, l.Txn), nil) })
+		child := s.cfg.Env.Go("push", func(t env.Task) {
+			// A holder whose push fails counts as open.
+			finished, _ := fanout.Do(t, fan, i, func() (*kv.Txn, error) { return s.finishedHolder(t, pusher, l.Txn), nil })
+			status.Resolve(finished, nil)
+		})
 		defer child.Cancel(env.ErrCanceled)
 	}
 	var replicated []kv.LockUpdate

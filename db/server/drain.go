@@ -3,6 +3,7 @@ package server
 import (
 	"time"
 
+	"simulacrum/db/internal/fanout"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 	"simulacrum/db/rules"
@@ -42,22 +43,24 @@ func (s *Server) Drain(t env.Task) {
 	t.SetDeadline(0)
 }
 
-// handOver gives each lease that the node holds to where the allocator wants it, or else to the
-// first other replica that can take it, and has others lead. It returns how many ranges are
-// left: what nobody takes at this moment may be taken at the next. Who ends as a leader leaves its
-// ranges without one until they elect another, and the new holder of a lease may not have heard
-// that it is. So it stays until it has heard of the next leader, for whom it may be one of the majority.
+// handOver transfers the node's leases and Raft leaderships, and returns the number of ranges for
+// which the caller must try again. A lease goes to the allocator's choice, or else to the first
+// replica that takes it. A range is done only when another leader is known: its election may need
+// this node's vote, and the new leaseholder may not have learned of its lease before.
 //
-// All ranges are seen to at once: one whose next replica is slow must not keep the others.
+// The transfers run in parallel, so that a slow replica does not delay other ranges.
 func (s *Server) handOver(t env.Task, until time.Duration) (left int) {
 	var given []*env.Promise[struct{}]
+	fan := fanout.NewUnsized(s.env, fanout.Broadcast)
 	s.VisitReplicas(func(r *replica.Replica) bool {
 		if s.mustGive(r) {
+			i := len(given)
 			p := new(env.Promise[struct{}])
 			given = append(given, p)
 			s.env.Go("server: gives a lease away", func(t env.Task) {
 				t.SetDeadline(until)
-				s.Guard(func() { s.giveLease(t, r) })
+				// The count below includes a lease whose transfer has failed.
+				_, _ = fanout.Do(t, fan, i, func() (bool, error) { return s.Guard(func() { s.giveLease(t, r) }), nil })
 				p.Resolve(struct{}{}, nil)
 			})
 		} else if r.IsLeader() && r.LeaseStatus(s.clock.Now()) != replica.LeaseOther { // else leadership follows the lease

@@ -7,6 +7,7 @@ import (
 	"simulacrum/db/batcheval"
 	"simulacrum/db/concurrency"
 	"simulacrum/db/gossip"
+	"simulacrum/db/internal/fanout"
 	"simulacrum/db/kvclient"
 	"simulacrum/db/liveness"
 	"simulacrum/db/placement"
@@ -51,12 +52,13 @@ func Knobs() []*env.Knob {
 	return all
 }
 
-// Probes lists the rare points of all rooms of a node.
+// Probes returns the probes of all packages of a node.
 func Probes() []env.Probe {
 	all := []env.Probe{probeClockStrayed, probeDecommissioned, ProbeStoreFailed, ProbeStoreReopened}
 	for _, room := range [][]env.Probe{storage.Probes(), rpc.Probes(), concurrency.Probes(), replica.Probes(), store.Probes(), kvclient.Probes(), session.Probes(),
 		gossip.Probes(), liveness.Probes(), conn.Probes(), lease.Probes(),
-		storage.HookProbes(), batcheval.HookProbes(), replica.HookProbes(), store.HookProbes(), kvclient.HookProbes(), {messageSnapshot}, UpgradeProbes()} {
+		storage.HookProbes(), batcheval.HookProbes(), replica.HookProbes(), store.HookProbes(), kvclient.HookProbes(), {messageSnapshot}, UpgradeProbes(),
+		fanout.HookProbes()} {
 		all = append(all, room...)
 	}
 	return all

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"simulacrum/db/codec"
+	"simulacrum/db/internal/fanout"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/rpc"
@@ -98,22 +99,25 @@ func (g *rollbackGuard) beginRun(t env.Task, engine *storage.Engine) error {
 	return engine.CommitDurably(t, &b, "server: run")
 }
 
-// askAll asks the addresses at the same time, before the node joins gossip.
+// askAll asks the addresses in parallel for this node's position, before the node joins gossip.
 func (g *rollbackGuard) askAll(t env.Task, addresses []string) error {
 	s := g.s
 	client := rpc.New(s.env, nil) // the clock may not be used yet
 	defer client.Stop()
 	asked := []string{"", s.env.Name()}
 	var replies []*env.Promise[*recollection]
+	fan := fanout.New(s.env, fanout.Broadcast, len(addresses))
 	ask := func(address string) {
 		if slices.Contains(asked, address) {
 			return
 		}
+		i := len(replies)
 		reply := new(env.Promise[*recollection])
 		asked = append(asked, address)
 		replies = append(replies, reply)
 		s.env.Go("server: recall", func(t env.Task) {
-			r, _ := g.recall(t, client, address) // a silent peer is asked again by whenChecked
+			// A silent peer is asked again by whenChecked.
+			r, _ := fanout.Do(t, fan, i, func() (*recollection, error) { return g.recall(t, client, address) })
 			reply.Resolve(r, nil)
 		})
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"simulacrum/db/internal/fanout"
 	"simulacrum/db/kv"
 	"simulacrum/db/rules"
 	"simulacrum/sim/env"
@@ -18,6 +19,7 @@ type flight struct {
 	room   int64         // how many bytes may be
 	least  time.Duration // that an answer took
 	over   bool
+	fan    fanout.Group
 }
 
 type flying struct {
@@ -40,7 +42,7 @@ const (
 	flightPatience = 3 * time.Second
 )
 
-// send sends a chunk as soon as there is room. An error may be that of an earlier one.
+// send sends a chunk as soon as the window has room. It may return the error of an earlier chunk.
 func (f *flight) send(t env.Task, c *SnapshotChunk) error {
 	size := int64(len(c.Data))
 	f.room = max(f.room, size)
@@ -48,13 +50,16 @@ func (f *flight) send(t env.Task, c *SnapshotChunk) error {
 		return err
 	}
 	e := f.p.s.cfg.Env
+	if c.Number == 0 {
+		f.fan = fanout.NewUnsized(e, fanout.Snapshot)
+	}
 	w := &flying{size: size}
 	f.chunks = append(f.chunks, w)
 	f.bytes += size
 	e.Memory(size)
 	e.Go("store: snapshot chunk", func(t env.Task) {
 		began := e.Mono()
-		reply, err := f.deliver(t, c)
+		reply, err := fanout.Do(t, f.fan, int(c.Number), func() (*SnapshotReply, error) { return f.deliver(t, c) })
 		w.took = e.Mono() - began
 		e.Memory(-size)
 		w.answer.Resolve(reply, err)

@@ -12,6 +12,7 @@ import (
 
 	"simulacrum/db/codec"
 	"simulacrum/db/hlc"
+	"simulacrum/db/internal/fanout"
 	"simulacrum/db/kv"
 	"simulacrum/db/rpc"
 	"simulacrum/sim/env"
@@ -74,6 +75,7 @@ func (p *Peers) answer(t env.Task, request *message) *message {
 // callTimeout limits one call to another node.
 const callTimeout = 3 * time.Second
 
+// send returns the response of a node, which may be the caller's own.
 func (p *Peers) send(t env.Task, to kv.NodeID, request *message) (*message, error) {
 	if to == p.Self {
 		return p.answer(t, request), nil
@@ -81,6 +83,13 @@ func (p *Peers) send(t env.Task, to kv.NodeID, request *message) (*message, erro
 	if p.Directory == nil || p.Directory.Address(to) == "" {
 		return nil, ErrUnknownNode
 	}
+	// The functions that Each runs handle their own errors, so each call is a group by itself.
+	fan := fanout.New(p.Env, fanout.Broadcast, 1)
+	return fanout.Do(t, fan, 0, func() (*message, error) { return p.sendRemote(t, to, request) })
+}
+
+// sendRemote calls another node. It retries only while the request cannot have arrived.
+func (p *Peers) sendRemote(t env.Task, to kv.NodeID, request *message) (*message, error) {
 	for limit := p.Env.Mono() + callTimeout; ; {
 		response, err := p.rpc.Call(t, p.Directory.Address(to), kind, request, callTimeout)
 		if err == nil {
