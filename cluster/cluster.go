@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"simulacrum/cluster/fixture"
+	"simulacrum/cluster/internal/forced"
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
@@ -70,6 +71,8 @@ type Cluster struct {
 	// Swarm has the choices of the rounds of LayerTest and AdversaryTest.
 	Swarm swarm.Choices
 
+	boundaries *forced.Boundaries
+
 	sim     *sim.Sim
 	cfg     Config
 	topo    nemesis.Topology
@@ -111,6 +114,7 @@ func New(s *sim.Sim, cfg Config) *Cluster {
 		Topology: cfg.Topology, Network: cfg.Network, Disk: cfg.Disk, DiskSizes: cfg.DiskSizes,
 		Offsets: cfg.Offsets, Cores: cfg.Cores, Memory: cfg.Memory, Regions: cfg.Hardware,
 	})
+	c.boundaries = forced.NewBoundaries(s, s.Rand("batch boundaries"))
 	for i, p := range c.topo.All() {
 		n := &Node{cluster: c, place: p, id: kv.NodeID(i + 1), machine: c.Machine(p.Name)}
 		n.joined = i < len(c.topo.Nodes)

@@ -112,6 +112,7 @@ func (n *Node) start() {
 	e.Go("boot", func(t env.Task) {
 		n.encrypted = storage.EncryptionRequired(e)
 		cfg := n.serverConfig()
+		cfg.NewBoundaryFilter = n.cluster.boundaries.NewFilter
 		cfg.MoreDisks = e.MoreDisks
 		forced.Install(&cfg)
 		var err error

@@ -128,6 +128,9 @@ func (s *Server) openEngine(t env.Task, e env.Env) (env.Env, *storage.Engine, er
 	}
 	owner := storage.Owner{Cluster: uint64(s.cfg.Cluster), Node: uint64(s.cfg.NodeID)}
 	engine, err := storage.Open(t, e, "data", storage.Options{Stem: mvcc.Stem, Prefix: mvcc.Prefix, Owner: owner})
+	if err == nil && s.cfg.NewBoundaryFilter != nil {
+		engine.SetBoundaryFilter(s.cfg.NewBoundaryFilter())
+	}
 	return e, engine, err
 }
 

@@ -52,6 +52,8 @@ type Config struct {
 	// nil on real nodes.
 	RaftInterceptors  replica.Interceptors
 	InterceptAttempts kvclient.Interceptor
+	// NewBoundaryFilter lets a simulator give each engine a filter. It is nil on real nodes.
+	NewBoundaryFilter func() storage.BoundaryFilter
 	// Decommissioned is called when the node has found that it does not belong to the
 	// cluster any more, and has stopped. It may be nil.
 	Decommissioned func()

@@ -70,6 +70,7 @@ type Engine struct {
 	shortage     shortage
 	damage       []*Damage // in the order of discovery
 	prefetches   bool
+	boundaries   BoundaryFilter // may be nil
 
 	flusher    env.Task
 	compactor  env.Task
@@ -166,6 +167,7 @@ func (e *Engine) Commit(b *Batch, sync bool, done func()) {
 		if e.mem.used()+2*int64(b.Size()) > 1<<31 && !e.mem.empty() {
 			e.rotate() // positions in a memtable have 32 bits
 		}
+		e.buggifyBoundary(b)
 		base := e.seq + 1
 		e.seq += uint64(n)
 		e.stats.CommittedBytes += int64(b.Size())

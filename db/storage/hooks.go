@@ -13,9 +13,32 @@ const (
 // probeLogPrefix is where a power loss leaves a prefix of one write to the log.
 const probeLogPrefix env.Probe = "storage: split-log-write has made a prefix durable, before the rest is written"
 
+// BuggifySyncBetweenBatches syncs the log between the records of two batches.
+const BuggifySyncBetweenBatches env.Probe = env.BuggifyPrefix + "sync-between-batches"
+
+// ProbeBetweenBatches is where a power loss keeps the first of those batches, and loses the second.
+const ProbeBetweenBatches env.Probe = "storage: sync-between-batches has made a batch durable, before the next is written"
+
 // HookProbes returns the probes of this package's forced paths.
 func HookProbes() []env.Probe {
-	return []env.Probe{buggifyFlush, buggifyCompact, buggifyNewLog, buggifySplitLog, probeLogPrefix}
+	return []env.Probe{buggifyFlush, buggifyCompact, buggifyNewLog, buggifySplitLog, probeLogPrefix, BuggifySyncBetweenBatches, ProbeBetweenBatches}
+}
+
+// BoundaryFilter is called with each batch that an engine commits. It reports whether
+// BuggifySyncBetweenBatches may separate the batch from the previous one.
+type BoundaryFilter func(next *Batch) bool
+
+// SetBoundaryFilter installs a filter. Without one, the path can separate any two batches.
+func (e *Engine) SetBoundaryFilter(f BoundaryFilter) { e.boundaries = f }
+
+// buggifyBoundary lets a fault make all earlier batches durable before next is written. The batches
+// of one event share a write, of which a power loss may keep any prefix, but seldom does.
+func (e *Engine) buggifyBoundary(next *Batch) {
+	isCandidate := e.boundaries == nil || e.boundaries(next)
+	if isCandidate && env.Buggify(e.env, BuggifySyncBetweenBatches) {
+		e.wal.separateNext = true
+		e.wal.wait(e.seq+1, nil, true) // else the log task may sleep until a later batch needs a sync
+	}
 }
 
 // buggifyCommit lets faults end the memtable or the log file after a commit, or compact everything.

@@ -54,3 +54,38 @@ func TestSplitLogWriteSurvivesFailedSync(t *testing.T) {
 		}
 	}
 }
+
+// The batches are committed in one event, and none asks for a sync.
+func TestPowerLossBetweenBatches(t *testing.T) {
+	const batches = 4
+	for kept := range uint64(batches) {
+		w := newWorld(t, 1, nil)
+		var e *Engine
+		w.run(func(task env.Task) { e = w.open(task) })
+		e.SetBoundaryFilter(func(*Batch) bool { return e.Seq() == kept })
+		w.m.Buggify(BuggifySyncBetweenBatches, 1_000_000)
+		w.s.OnProbe(func(_ *sim.Proc, p env.Probe, _ int64) {
+			if p == ProbeBetweenBatches {
+				w.m.Kill("power loss")
+			}
+		})
+		w.e.Go("test", func(env.Task) {
+			for i := range byte(batches) {
+				var b Batch
+				b.Put([]byte{'a' + i}, nil)
+				e.Commit(&b, false, nil)
+			}
+		})
+		for w.p.Alive() && w.s.Step() {
+		}
+		if w.p.Alive() || e.DurableSeq() != kept {
+			t.Fatalf("reached the probe: %t, with %d durable batches, want %d", !w.p.Alive(), e.DurableSeq(), kept)
+		}
+		w.crash(true)
+		w.run(func(task env.Task) {
+			if got := w.open(task).Seq(); got != kept {
+				t.Errorf("%d batches survived, want %d", got, kept)
+			}
+		})
+	}
+}

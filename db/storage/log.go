@@ -30,6 +30,8 @@ type chunk struct {
 	first   bool // begins the file
 	buf     []byte
 	lastSeq uint64
+	// separate is set if all earlier records must be durable before these are written.
+	separate bool
 }
 
 // waiter is called once everything up to seq is durable.
@@ -52,6 +54,8 @@ type wal struct {
 	// Where the next record will lie.
 	file uint64
 	off  int64
+	// separateNext makes that record begin a separate chunk: see buggifyBoundary.
+	separateNext bool
 
 	// The file that the task has open. Only the task touches these.
 	f       vfs.File
@@ -84,7 +88,7 @@ func (w *wal) append(repr []byte, base, lastSeq uint64) {
 		c.buf = appendRecord(c.buf, w.file, 0, 0, logHeader(w.file, base-1), nil)
 		w.off = int64(len(c.buf))
 		w.pending = append(w.pending, c)
-	} else if len(w.pending) == 0 {
+	} else if len(w.pending) == 0 || w.separateNext {
 		w.pending = append(w.pending, chunk{file: w.file, buf: w.takeSpare()})
 	}
 	var synced int64
@@ -92,6 +96,10 @@ func (w *wal) append(repr []byte, base, lastSeq uint64) {
 		synced = w.synced
 	}
 	c := &w.pending[len(w.pending)-1]
+	if w.separateNext {
+		c.separate = true
+		w.separateNext = false
+	}
 	var head [8]byte
 	binary.LittleEndian.PutUint64(head[:], base)
 	before := len(c.buf)
@@ -195,11 +203,15 @@ func (w *wal) run(t env.Task) {
 	w.e.announce()
 }
 
-// write hands all queued records to the file system.
+// write hands all queued records to the file system. It syncs before a new file or a separate chunk.
 func (w *wal) write(t env.Task) {
 	for len(w.pending) > 0 {
 		c := w.pending[0]
 		w.pending = append(w.pending[:0], w.pending[1:]...)
+		if c.separate {
+			w.sync()
+			w.e.env.Probe(ProbeBetweenBatches)
+		}
 		if c.first {
 			w.nextFile(c.file)
 		}
