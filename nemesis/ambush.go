@@ -34,9 +34,7 @@ func (g *swarm) precise() {
 		}
 	}
 	if paths := withPrefix(g.Probes, env.BuggifyPrefix); len(paths) > 0 && !g.one(3) {
-		for _, path := range g.drawPaths(paths) {
-			g.force(path)
-		}
+		g.forcePaths(paths)
 	}
 }
 
@@ -55,16 +53,26 @@ func (g *swarm) drawPaths(paths []string) (drawn []string) {
 // force forces a path for the whole window. A probe that has the path in its name can be reached only
 // then, so it often gets a crash or a power loss of its own.
 func (g *swarm) force(path string) {
-	if !g.allow(Fault{At: Trigger{T: g.From}, Kind: Buggify, Who: [][]string{{"all"}}, For: g.To - g.From, Times: 1, Path: path}) {
+	if !g.allow(g.wholeWindow(path)) {
 		return
 	}
-	for _, p := range g.Probes {
-		if strings.Contains(string(p), " "+path+" ") && !g.one(4) {
+	for _, p := range g.probesOf(path) {
+		if !g.one(4) {
 			f := Fault{At: Trigger{Probe: p, Node: Any, Nth: 1 + g.Int64N(64)}, Kind: pick(g.Rand, []Kind{Crash, PowerLoss}), Who: [][]string{{Any}}, For: g.short()}
 			g.recur(&f)
 			g.allow(f)
 		}
 	}
+}
+
+// wholeWindow returns the fault that forces a path on all nodes for the whole window.
+func (g *swarm) wholeWindow(path string) Fault {
+	return Fault{At: Trigger{T: g.From}, Kind: Buggify, Who: [][]string{{"all"}}, For: g.To - g.From, Times: 1, Path: path}
+}
+
+// probesOf returns the probes that have a path in their name.
+func (g *swarm) probesOf(path string) []env.Probe {
+	return slices.DeleteFunc(slices.Clone(g.Probes), func(p env.Probe) bool { return !strings.Contains(string(p), " "+path+" ") })
 }
 
 // wildcard draws a trigger at one of the probes or waits that are reached after a time.

@@ -50,6 +50,7 @@ func (x *Test) allMoves() (all []weighted[move]) {
 	add(3, "renew the lease", (*Test).renewLease)
 	add(2, "stall a disk", (*Test).stallDisk)
 	add(2, "restart", (*Test).restart)
+	add(2*len(x.Machines), "cut power between batches", (*Test).cutPowerBetweenBatches)
 	events := []string{"merge", "merge", "gc"}
 	if len(x.Machines) > 1 {
 		events = slices.Concat(x.Events, []string{"merge", "merge", "merge", "lease-transfer", "lease-transfer", "lease-transfer", "snapshot"})

@@ -83,6 +83,7 @@ type Test struct {
 	pinnedCount    int                // of all pinned series
 	interruption   *interruption      // the latest, or nil
 	waitsOf        map[string]int     // by operation; looked up only
+	wantsPowerCut  bool               // see cutPowerBetweenBatches
 	rounds         int
 	earlierBatches int // of all rounds before this one
 	lastValue      int64
@@ -144,6 +145,7 @@ func New(cfg Config) *Test {
 		x.atWait(p, otherWait, name)
 	})
 	s.OnProbe(func(p *sim.Proc, name env.Probe, _ int64) { x.atWait(p, probe, string(name)) })
+	s.OnProbe(x.maybeCutPower)
 	return x
 }
 
@@ -218,6 +220,9 @@ func (x *Test) drawRound(withFaults bool) {
 		x.movesLeft, x.eagerness = 4+source("move count")(16), pick(source("eagerness"), 3, 8, 20)
 		x.focus = pick(source("focus"), commitBatch, commitBatch, otherBatch, commitWait, otherWait, probe)
 		x.lossesLeft, x.lossRate = 12, pick(source("losses"), 0, 5, 25)
+		if source("failed parts")(100) < 30 {
+			x.failParts()
+		}
 	}
 }
 
