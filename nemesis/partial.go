@@ -39,12 +39,17 @@ func (g *swarm) forcePaths(paths []string) {
 // are brief, so that the node recovers from its own disk before its replicas are replaced.
 func (g *swarm) powerLossesBetweenBatches() {
 	before := g.snapshot()
+	// Each restart costs the node its leases, so a series throughout the window could keep the
+	// workload from ever finishing its setup.
+	window := g.To - g.From
+	separate := g.wholeWindow(betweenBatchesPath)
+	separate.At.T += g.between(window/8, window/2)
 	for _, probe := range g.probesOf(betweenBatchesPath) {
 		at := Trigger{Probe: probe, Node: g.triggerNode(), Nth: 1 + g.Int64N(8)}
 		f := Fault{At: at, Kind: PowerLoss, Who: [][]string{{at.Node}}, For: g.between(10*time.Millisecond, 100*time.Millisecond)}
 		f.Times = lossesPerProbe/2 + g.IntN(lossesPerProbe)
-		f.Every = f.For + g.between(100*time.Millisecond, (g.To-g.From)/time.Duration(f.Times))
-		if !g.allow(f) || !g.allow(g.wholeWindow(betweenBatchesPath)) {
+		f.Every = f.For + g.between(100*time.Millisecond, window/2/time.Duration(f.Times))
+		if !g.allow(f) || !g.allow(separate) {
 			*g = before // neither fault is of use without the other
 			return
 		}
