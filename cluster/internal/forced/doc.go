@@ -5,6 +5,8 @@
 // The other forced paths stay in db. Each takes a branch that the node also takes by itself, or
 // discards private state such as a cache, which no message can do.
 //
+// Boundaries chooses where the storage engine takes the path sync-between-batches.
+//
 // internal/twobuilds copies this package with the db of another commit, so it may import only db,
 // sim/env and libraries.
 package forced
