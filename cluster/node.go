@@ -111,6 +111,7 @@ func (n *Node) start() {
 	e.Go("boot", func(t env.Task) {
 		n.encrypted = storage.EncryptionRequired(e)
 		cfg := n.serverConfig()
+		cfg.NewBoundaryFilter = n.cluster.boundaries.NewFilter
 		cfg.MoreDisks = e.MoreDisks
 		n.cluster.delayed.Install(&cfg)
 		var err error
