@@ -3,6 +3,7 @@ package nemesis
 import (
 	"fmt"
 	"hash/fnv"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -60,6 +61,10 @@ type point struct {
 	isRole   bool
 	triggers []pointTrigger
 	ends     []*running // the holds that it may end
+	// The triggers before finished have had their last repetition, and those from started on have
+	// not reached their time. That spares the millions of calls in a guest a look at each fault.
+	finished, started int
+	nextStart         time.Duration // when the next trigger reaches its time
 
 	isWait  bool
 	onAxis  bool // of the race matrix
@@ -163,14 +168,15 @@ func (r *Runner) visit(name string, p *point) {
 		r.release(x, p, rangeID)
 	}
 	now := r.now()
+	live := p.liveTriggers(now)
 	canRace := r.races.canBegin(name, 0)
 	mayChoose := canRace && r.races.mayChoose(p, now)
-	for i := range p.triggers {
-		t := &p.triggers[i]
+	for i := range live {
+		t := &live[i]
 		if t.Kind == Race && !canRace && (t.Priority == 0 || !r.races.canBegin(name, t.Priority)) {
 			continue
 		}
-		if len(t.report.Hits) == t.Times || now < t.At.After || !t.At.isOn(rangeID) || !r.isAt(name, t.At.Node) {
+		if t.isFinished() || now < t.At.After || !t.At.isOn(rangeID) || !r.isAt(name, t.At.Node) {
 			continue
 		}
 		if t.At.Role != "" && r.holderOf(t.At.Role, rangeID) != name {
@@ -183,6 +189,27 @@ func (r *Runner) visit(name string, p *point) {
 		}
 	}
 }
+
+// liveTriggers returns a part of the triggers that has all those for which a visit can count now.
+func (p *point) liveTriggers(now time.Duration) []pointTrigger {
+	if now >= p.nextStart {
+		p.nextStart = math.MaxInt64
+		for i, t := range p.triggers {
+			if now >= t.At.After {
+				p.started = i + 1
+			} else {
+				p.nextStart = min(p.nextStart, t.At.After)
+			}
+		}
+	}
+	for p.finished < p.started && p.triggers[p.finished].isFinished() {
+		p.finished++
+	}
+	return p.triggers[p.finished:p.started]
+}
+
+// isFinished reports whether the fault's last repetition has begun.
+func (x *running) isFinished() bool { return len(x.report.Hits) == x.Times }
 
 // fire begins a fault whose trigger a node has reached, at once or after its delay.
 func (r *Runner) fire(x *running, name string, rangeID int64) {
