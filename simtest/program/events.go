@@ -34,9 +34,10 @@ type events struct {
 
 const maxLine = 1 << 20
 
-// write takes lines, whole or in parts. A line that is not an event is a failure of the program.
+// write adds the lines that text completes to the history. A line that is not an event is a failure of the program.
 func (e *events) write(text []byte) {
 	e.line = append(e.line, text...)
+	buffer := e.line
 	for {
 		end := bytes.IndexByte(e.line, '\n')
 		if end < 0 {
@@ -51,6 +52,9 @@ func (e *events) write(text []byte) {
 			e.fail(fmt.Errorf("a client wrote an invalid history event to its standard output: %s\n%w", firstLine(line), err))
 		}
 	}
+	if len(e.line) == 0 {
+		e.line = buffer[:0]
+	}
 	if len(e.line) > maxLine {
 		e.fail(fmt.Errorf("a client wrote a history event of more than %d bytes to its standard output", maxLine))
 	}
@@ -64,41 +68,46 @@ func (e *events) fail(err error) {
 
 // event is a line, of either kind. The tags spare the decoder a second search without regard to case.
 type event struct {
-	Begin   *int64 `json:"begin"`
-	End     *int64 `json:"end"`
-	Node    string `json:"node"`
-	Kind    string `json:"kind"`
-	Actions []struct {
-		F      string          `json:"f"`
-		Key    string          `json:"key"`
-		Arg    json.RawMessage `json:"arg"`
-		Expect json.RawMessage `json:"expect"`
-	} `json:"actions"`
+	Begin   *int64            `json:"begin"`
+	End     *int64            `json:"end"`
+	Node    string            `json:"node"`
+	Kind    string            `json:"kind"`
+	Actions []eventAction     `json:"actions"`
 	Outcome string            `json:"outcome"`
 	Error   string            `json:"error"`
 	Results []json.RawMessage `json:"results"`
 }
 
-// decode parses a line. A new decoder for each would cost more than the parsing.
-func (e *events) decode(line string, v *event) error {
+type eventAction struct {
+	F      string          `json:"f"`
+	Key    string          `json:"key"`
+	Arg    json.RawMessage `json:"arg"`
+	Expect json.RawMessage `json:"expect"`
+}
+
+// decode parses a line of any form. A new decoder for each would cost more than the parsing.
+func (e *events) decode(line string) (v event, err error) {
 	if e.decoder == nil {
 		e.decoder = json.NewDecoder(&e.input)
 		e.decoder.DisallowUnknownFields()
 	}
 	e.input.Reset(line)
 	start := e.decoder.InputOffset()
-	err := e.decoder.Decode(v)
+	err = e.decoder.Decode(&v)
 	if err != nil || e.decoder.InputOffset()-start != int64(len(line)) {
 		e.decoder = nil // it holds the rest of the line
 	}
-	return err
+	return v, err
 }
 
 // event adds a line to the history.
 func (e *events) event(line string) error {
-	var v event
-	if err := e.decode(line, &v); err != nil {
-		return err
+	v, ok := plainEvent(line)
+	if !ok {
+		var err error
+		if v, err = e.decode(line); err != nil {
+			return err
+		}
 	}
 	switch {
 	case v.Begin != nil && v.End == nil:
