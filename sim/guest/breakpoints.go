@@ -99,26 +99,48 @@ func Functions(module []byte) ([]string, error) {
 // its Functions is called, if selected[i] is set. Calls that the compiler has inlined are not
 // reported. A module of an earlier release cannot report calls: the error is then ErrNoBreakpoints.
 func WithBreakpoints(module []byte, selected []bool) ([]byte, error) {
+	return patchModule(module, selected, true)
+}
+
+// WithBreakpoints compiles the result of the function WithBreakpoints for p's module, as p was
+// compiled. Both programs share their initial data, so p must be closed last.
+func (p *Program) WithBreakpoints(module []byte, selected []bool) (*Program, error) {
+	code, err := patchModule(module, selected, p.image == nil)
+	if err != nil {
+		return nil, err
+	}
+	e, err := p.translate(code, p.image)
+	if err != nil {
+		return nil, err
+	}
+	return &Program{engine: e, image: p.image, frames: p.frames, sharesImage: true, translate: p.translate}, nil
+}
+
+// patchModule returns a copy of a module with breakpoints, and with or without its data sections.
+func patchModule(module []byte, selected []bool, withData bool) ([]byte, error) {
 	if len(module) < moduleHeader {
 		return nil, errNoImage
 	}
-	patched := append(make([]byte, 0, len(module)+len(module)/16), module[:moduleHeader]...)
+	parts := [][]byte{module[:moduleHeader]}
 	enter := -1
 	for in := module[moduleHeader:]; len(in) > 0; {
 		id := in[0]
 		var section []byte
 		section, in = cutSized(in[1:])
+		content := [][]byte{section}
 		switch {
+		case !withData && (id == sectionData || id == sectionDataCount):
+			continue
 		case id == sectionImport:
 			enter = importIndex(section, ownModule, enterCall)
 		case id == sectionCode && enter < 0:
 			return nil, ErrNoBreakpoints
 		case id == sectionCode:
-			section = patchCode(section, selected, enter)
+			content = patchCode(section, selected, enter)
 		}
-		patched = appendSized(append(patched, id), section)
+		parts = appendSized(append(parts, []byte{id}), content...)
 	}
-	return patched, nil
+	return bytes.Join(parts, nil), nil
 }
 
 // ErrNoBreakpoints reports a module that cannot have breakpoints.
@@ -140,27 +162,33 @@ func importIndex(section []byte, module, name string) int {
 	return -1
 }
 
-func patchCode(section []byte, selected []bool, enter int) []byte {
+// patchCode returns the parts of a code section with breakpoints.
+func patchCode(section []byte, selected []bool, enter int) [][]byte {
 	count, in := cutNumber(section)
-	out := binary.AppendUvarint(make([]byte, 0, len(section)+len(section)/16), count)
+	const partsPerBody = 4 // the size, and the results of patchBody
+	parts := make([][]byte, 0, 1+partsPerBody*len(selected))
+	parts = append(parts, binary.AppendUvarint(nil, count))
 	for i := 0; uint64(i) < count && len(in) > 0; i++ {
 		var body []byte
-		if body, in = cutSized(in); i < min(len(selected), maxBreakpoints) && selected[i] {
-			body = patchBody(body, i, enter)
+		body, in = cutSized(in)
+		if i < min(len(selected), maxBreakpoints) && selected[i] {
+			before, call, after := patchBody(body, i, enter)
+			parts = appendSized(parts, before, call, after)
+		} else {
+			parts = appendSized(parts, body)
 		}
-		out = appendSized(out, body)
 	}
-	return out
+	return parts
 }
 
-// patchBody inserts the call of the host into a function.
+// patchBody returns the call of the host, and the parts of a function's body around it.
 //
 // Go enters a function again after it has grown the stack or switched goroutines at the stack check.
 // The call therefore follows that check, or else the branch table with which the function resumes.
 // Package native can mute it there. A function with neither passes its parameter, which is 0 for a call.
-func patchBody(body []byte, breakpoint, enter int) []byte {
+func patchBody(body []byte, breakpoint, enter int) (before, call, after []byte) {
 	// Three bytes of signed LEB128 hold any index below maxBreakpoints.
-	call := binary.AppendUvarint([]byte{opI32Const, byte(breakpoint) | 0x80, byte(breakpoint>>7) | 0x80, byte(breakpoint >> 14), opCall}, uint64(enter))
+	call = binary.AppendUvarint([]byte{opI32Const, byte(breakpoint) | 0x80, byte(breakpoint>>7) | 0x80, byte(breakpoint >> 14), opCall}, uint64(enter))
 	groups, code := cutNumber(body)
 	for ; groups > 0 && len(code) > 0; groups-- { // of local variables: a count and a type
 		_, code = cutNumber(code)
@@ -170,7 +198,7 @@ func patchBody(body []byte, breakpoint, enter int) []byte {
 	if rest, ok := cutPrologue(code); ok {
 		skip, code = []byte{opI32Const, 0}, rest
 	}
-	return slices.Concat(body[:len(body)-len(code)], skip, call, []byte{opDrop}, code)
+	return body[:len(body)-len(code)], slices.Concat(skip, call, []byte{opDrop}), code
 }
 
 // cutPrologue returns the code after a function's stack check or branch table, and reports whether it has one.
@@ -225,6 +253,11 @@ func cutSized(in []byte) (content, rest []byte) {
 	return in[:size], in[size:]
 }
 
-func appendSized(out, content []byte) []byte {
-	return append(binary.AppendUvarint(out, uint64(len(content))), content...)
+// appendSized appends the total size of some parts, and then these parts.
+func appendSized(out [][]byte, content ...[]byte) [][]byte {
+	size := 0
+	for _, part := range content {
+		size += len(part)
+	}
+	return append(append(out, binary.AppendUvarint(nil, uint64(size))), content...)
 }

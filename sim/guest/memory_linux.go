@@ -42,10 +42,16 @@ func newImage(data []byte) (*image, error) {
 }
 
 // show puts the image at the beginning of a memory that was mapped.
-func (i *image) show(all []byte) error {
-	_, err := unix.MmapPtr(i.fd, 0, unsafe.Pointer(&all[0]), uintptr(i.size), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_FIXED)
+func (i *image) show(all []byte) error { return i.mapOver(all[:i.size]) }
+
+// mapOver replaces mapped memory by a private mapping of as many bytes of the image.
+func (i *image) mapOver(memory []byte) error {
+	_, err := unix.MmapPtr(i.fd, 0, unsafe.Pointer(&memory[0]), uintptr(len(memory)), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_FIXED)
 	return err
 }
+
+// data returns the content, which is read-only.
+func (i *image) data() []byte { return i.content }
 
 // fill copies the image to the beginning of a memory.
 func (i *image) fill(all []byte) { copy(all, i.content) }

@@ -9,5 +9,6 @@ type image struct{}
 
 func newImage([]byte) (*image, error) { return nil, errors.ErrUnsupported }
 func (*image) show([]byte) error      { return errors.ErrUnsupported }
+func (*image) data() []byte           { return nil }
 func (*image) fill([]byte)            {}
 func (*image) close()                 {}

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 
+	"golang.org/x/sys/unix"
+
 	"simulacrum/internal/filecache"
 	"simulacrum/sim/guest/native"
 )
@@ -13,6 +15,7 @@ type nativeEngine struct {
 	program *native.Program
 	calls   []linkedCall // by the index of the import
 	start   *image
+	pool    instancePool
 }
 
 // compileNative translates a module, or finds its machine code below cacheDir if that is not "".
@@ -57,7 +60,7 @@ func (e *nativeEngine) link() error {
 
 func (e *nativeEngine) close() error { return e.program.Close() }
 
-// acquire returns the instance that a series has kept, or a new one, with the image in its memory.
+// acquire returns an instance with the image in its memory: that of a series, of the pool, or a new one.
 func (e *nativeEngine) acquire(s *Series) (*native.Instance, error) {
 	if kept, ok := s.takeInstance().(*native.Instance); ok {
 		if kept.Reset(e.program, e.start.size) == nil {
@@ -66,23 +69,56 @@ func (e *nativeEngine) acquire(s *Series) (*native.Instance, error) {
 		}
 		_ = kept.Close() // a new one does the same
 	}
+	show := e.start.show
+	if s == nil {
+		if idle := e.pool.get(); idle != nil {
+			return idle, nil
+		}
+		show = e.start.showHuge
+	}
 	instance, err := e.program.NewInstance()
 	if err != nil {
 		return nil, err
 	}
-	if err := e.start.show(instance.Memory()); err != nil {
+	if err := show(instance.Memory()); err != nil {
 		e.start.fill(instance.Memory())
 	}
 	return instance, nil
 }
 
-// release keeps an instance for the next run of a series, or closes it.
-func release(instance *native.Instance, s *Series) {
+// showHuge is like show for a memory that starts at a huge page. A large program reads its types
+// and tables from more small pages than the TLB covers, so its processes share them in huge pages.
+func (i *image) showHuge(all []byte) error {
+	const (
+		// The variables are at the end of the image, and usually less than this share of it. They
+		// are copied, since a store would split a shared huge page.
+		variablesShare = 16
+		// Below this size, the copy would be most of a process's memory.
+		minShared = 2 * hugePage
+	)
+	shared := (i.size - i.size/variablesShare) / hugePage * hugePage
+	if shared < minShared {
+		return i.show(all)
+	}
+	if err := i.mapOver(all[:shared]); err != nil {
+		return err
+	}
+	_ = unix.Madvise(all[:shared], unix.MADV_COLLAPSE) // Linux has it since 6.1
+	copy(all[shared:], i.content[shared:])
+	return nil
+}
+
+// release keeps an instance for the next run of a series, or without one in the pool.
+func (e *nativeEngine) release(instance *native.Instance, s *Series) {
 	if s != nil && s.instance == nil {
 		s.instance = instance
 		return
 	}
-	_ = instance.Close()
+	if err := e.recycle(instance); err != nil {
+		_ = instance.Close()
+		return
+	}
+	e.pool.put(instance)
 }
 
 func (e *nativeEngine) run(g *guest) (code int, err error) {
@@ -90,7 +126,7 @@ func (e *nativeEngine) run(g *guest) (code int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	defer release(instance, g.cfg.Series)
+	defer e.release(instance, g.cfg.Series)
 	defer g.endMaps()
 	defer g.endCoverage()
 	defer g.reportSwitches()

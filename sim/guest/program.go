@@ -2,8 +2,11 @@ package guest
 
 // Program is a compiled module. Any number of guests may run it at the same time, in any number of simulations.
 type Program struct {
-	engine engine
-	image  *image // of the memory at the start; nil: the module has it
+	engine      engine
+	image       *image         // of the memory at the start; nil: the module has it
+	frames      *programFrames // nil without an image
+	sharesImage bool           // another program closes the image
+	translate   func(code []byte, start *image) (engine, error)
 }
 
 // engine runs a module as machine code. A guest does the same in every engine, call for call.
@@ -32,10 +35,11 @@ func CompilePortable(module []byte, cache string) (*Program, error) {
 }
 
 func compile(module []byte, translate func(code []byte, start *image) (engine, error)) (*Program, error) {
-	p := &Program{}
+	p := &Program{translate: translate}
 	if code, data, err := split(module); err == nil {
 		if p.image, err = newImage(data); err == nil {
 			module = code
+			p.frames = &programFrames{image: p.image}
 		}
 	}
 	var err error
@@ -54,9 +58,9 @@ func (p *Program) Native() bool {
 	return !portable
 }
 
-// Close frees the machine code. No guest may run.
+// Close frees the machine code and the initial data. No guest may run.
 func (p *Program) Close() error {
-	if p.image != nil {
+	if p.image != nil && !p.sharesImage {
 		p.image.close()
 	}
 	return p.engine.close()

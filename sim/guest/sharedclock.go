@@ -22,6 +22,9 @@ type sharedClock struct {
 	// The machine's clocks at the end of the last host call.
 	mono time.Duration
 	wall int64
+	// firstReading is the least result of the next monotonic reading, or 0 before the first call.
+	// It grows with each reading, and when the machine is drawn.
+	firstReading time.Duration
 }
 
 // shareClock(*block) registers the runtime's simClock.
@@ -30,10 +33,14 @@ func shareClock(g *guest, _ api.Memory, a []uint64) errno {
 	return 0
 }
 
-// publish writes the readings that follow a host call.
+// publish writes the readings that follow a host call, unless the block still holds them.
 func (s *sharedClock) publish(g *guest, m api.Memory) {
-	s.mono = g.env.Mono()
-	s.wall = g.env.Wall()
+	mono, wall := g.env.Mono(), g.env.Wall()
+	firstReading := g.clocks.mono + readingCost + g.clocks.extraCost
+	if mono == s.mono && wall == s.wall && firstReading == s.firstReading {
+		return
+	}
+	s.mono, s.wall, s.firstReading = mono, wall, firstReading
 	current, next := g.clocks, g.clocks
 	current.extraCost = -readingCost
 	current.read(s.mono, s.wall)

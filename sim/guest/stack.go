@@ -75,7 +75,7 @@ func (g *guest) lineTable(m api.Memory) (_ lineTable, ok bool) {
 	if g.frames == nil {
 		g.frames = g.cfg.Series.frameCache()
 	}
-	return lineTable{memory, uint64(g.lineTableAt), g.control.funcData, g.frames}, g.lineTableAt >= 0
+	return lineTable{memory, uint64(g.lineTableAt), g.control.funcData, g.frames, g.programFrames}, g.lineTableAt >= 0
 }
 
 // lineTableMagic starts runtime.pcHeader since Go 1.20: the magic number, padding, the size of an
@@ -105,6 +105,7 @@ type lineTable struct {
 	header   uint64
 	funcData uint64                    // see controlBlock
 	known    map[uint64]describedFrame // by return address; nil: nothing is remembered
+	shared   *programFrames            // describes the frames that are not known; may be nil
 }
 
 func (t lineTable) from(at uint64) []byte { return t.memory[min(at, uint64(len(t.memory))):] }
@@ -186,7 +187,7 @@ func (t lineTable) unwind(pc, sp uint64) (frames []string, complete bool) {
 func (t lineTable) frameAt(pc uint64) describedFrame {
 	f, known := t.known[pc]
 	if !known {
-		f.calls, f.size, f.ok = t.frames(pc)
+		f = t.shared.describe(t, pc)
 		if t.known != nil {
 			t.known[pc] = f
 		}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/internal/status"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/sim/guest"
@@ -105,16 +106,14 @@ func (c *compiled) withBreakpoints(patterns nemesis.Patterns) (*variant, error) 
 	if v := c.variants[key]; v != nil {
 		return v, nil
 	}
-	module, err := guest.WithBreakpoints(c.module, selected)
+	defer status.Begin(translatingStatus).End()
+	program, err := c.WithBreakpoints(c.module, selected)
 	if errors.Is(err, guest.ErrNoBreakpoints) && len(names) == 0 { // drawn wildcards then have no effect
 		return &variant{program: c.Program}, nil
 	} else if err != nil {
 		return nil, err
 	}
-	v := &variant{functions: c.functions}
-	if v.program, err = c.compile(module); err != nil {
-		return nil, err
-	}
+	v := &variant{program: program, functions: c.functions}
 	c.variants[key] = v
 	return v, nil
 }

@@ -38,6 +38,15 @@ var (
 	networkFrame = regexp.MustCompile(`^net(/http)?\.\S*\.(Read|Write|RoundTrip)`)
 )
 
+// isSyncFrame and isNetworkFrame reject most frames without the slower regular expression.
+func isSyncFrame(frame string) bool {
+	return strings.Contains(frame, "ync") && syncFrame.MatchString(frame)
+}
+
+func isNetworkFrame(frame string) bool {
+	return strings.HasPrefix(frame, "net") && networkFrame.MatchString(frame)
+}
+
 // functionSelector decides which functions the wildcards of one run can choose.
 type functionSelector struct {
 	set      functionSet
@@ -99,8 +108,8 @@ func (s *functionSelector) sample(e env.Env, next *sim.Time) {
 func (s *functionSelector) learn(g guest.Goroutine) {
 	creator, _, _ := strings.Cut(g.Creator, " ")
 	s.active[packageOf(creator)] = true
-	syncs := slices.ContainsFunc(g.Frames, syncFrame.MatchString)
-	if !syncs && !slices.ContainsFunc(g.Frames, networkFrame.MatchString) {
+	syncs := slices.ContainsFunc(g.Frames, isSyncFrame)
+	if !syncs && !slices.ContainsFunc(g.Frames, isNetworkFrame) {
 		return
 	}
 	for _, frame := range g.Frames {

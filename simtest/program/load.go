@@ -32,9 +32,8 @@ type compiled struct {
 	omissions        []string          // see build.Omissions
 	constants        []build.BuiltConstant
 
-	engine  string
-	module  []byte
-	compile func(module []byte) (*guest.Program, error)
+	engine string
+	module []byte
 	// Guarded by loaded.
 	functions []function          // nil until a plan waits for one
 	variants  map[string]*variant // by their functions of the standard library
@@ -42,6 +41,8 @@ type compiled struct {
 
 // portableEngine is the one name that Program.Engine takes.
 const portableEngine = "wazero"
+
+const translatingStatus = "translating the program to machine code"
 
 // load builds a program if need be, and translates it to machine code.
 func load(spec *Program) (*compiled, error) {
@@ -73,11 +74,10 @@ func load(spec *Program) (*compiled, error) {
 		p = &compiled{assertions: build.Assertions(module), omissions: build.Omissions(module), engine: spec.Engine, module: module, variants: map[string]*variant{}}
 		p.assertionCaveats = build.AssertionCaveats(module)
 		p.constants = build.Constants(module)
-		p.compile = func(module []byte) (*guest.Program, error) {
-			defer status.Begin("translating the program to machine code").End()
-			return compile(module, filepath.Join(cache(), "code"))
-		}
-		if p.Program, err = p.compile(module); err != nil {
+		step := status.Begin(translatingStatus)
+		p.Program, err = compile(module, filepath.Join(cache(), "code"))
+		step.End()
+		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 		loaded.all = append(loaded.all, p)
