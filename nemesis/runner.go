@@ -77,6 +77,7 @@ type Runner struct {
 
 	scheduler Scheduler            // nil if the target is none
 	points    map[env.Probe]*point // looked up only
+	lastPoint *point               // of the latest probe
 	roles     map[roleKey]string   // looked up only
 	choosable []env.Probe          // see LimitWildcards
 	races     *raceMatrix          // nil if the plan has no race, or the target is no RaceScheduler

@@ -55,12 +55,13 @@ func matches(pattern, point env.Probe) bool {
 
 // point is a probe or a wait that the run has reached.
 type point struct {
-	name     env.Probe
-	hash     uint64
-	visits   int64
-	isRole   bool
-	triggers []pointTrigger
-	ends     []*running // the holds that it may end
+	name      env.Probe
+	successor *point // see pointAfter
+	hash      uint64
+	visits    int64
+	isRole    bool
+	triggers  []pointTrigger
+	ends      []*running // the holds that it may end
 	// The triggers before finished have had their last repetition, and those from started on have
 	// not reached their time. That spares the millions of calls in a guest a look at each fault.
 	finished, started int
@@ -119,12 +120,25 @@ func (r *Runner) onProbe(name string, probe env.Probe) {
 	if r.over {
 		return
 	}
+	r.lastPoint = r.pointAfter(r.lastPoint, probe)
+	r.visit(name, r.lastPoint)
+}
+
+// pointAfter returns the point of a probe that follows previous, which may be nil. Programs repeat
+// their sequences of calls, so trying the last successor saves most look-ups of long names.
+func (r *Runner) pointAfter(previous *point, probe env.Probe) *point {
+	if previous != nil && previous.successor != nil && previous.successor.name == probe {
+		return previous.successor
+	}
 	p := r.points[probe]
 	if p == nil {
 		p = r.newPoint(probe)
 		r.points[probe] = p
 	}
-	r.visit(name, p)
+	if previous != nil {
+		previous.successor = p
+	}
+	return p
 }
 
 func (r *Runner) newPoint(name env.Probe) *point {

@@ -51,6 +51,13 @@ func (c *Control) MuteBreakpoint(breakpoint int) {
 	}
 }
 
+// UnmuteAll restores all breakpoints.
+func (c *Control) UnmuteAll() {
+	if g := c.guest; g != nil && g.muter != nil {
+		g.muter.UnmuteAll()
+	}
+}
+
 // UnmuteWhen restores all breakpoints once due returns true. It is called after each host call, since
 // time passes only there.
 func (c *Control) UnmuteWhen(due func() bool) {

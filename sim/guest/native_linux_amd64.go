@@ -4,8 +4,6 @@ import (
 	"errors"
 	"fmt"
 
-	"golang.org/x/sys/unix"
-
 	"simulacrum/internal/filecache"
 	"simulacrum/sim/guest/native"
 )
@@ -84,28 +82,6 @@ func (e *nativeEngine) acquire(s *Series) (*native.Instance, error) {
 		e.start.fill(instance.Memory())
 	}
 	return instance, nil
-}
-
-// showHuge is like show for a memory that starts at a huge page. A large program reads its types
-// and tables from more small pages than the TLB covers, so its processes share them in huge pages.
-func (i *image) showHuge(all []byte) error {
-	const (
-		// The variables are at the end of the image, and usually less than this share of it. They
-		// are copied, since a store would split a shared huge page.
-		variablesShare = 16
-		// Below this size, the copy would be most of a process's memory.
-		minShared = 2 * hugePage
-	)
-	shared := (i.size - i.size/variablesShare) / hugePage * hugePage
-	if shared < minShared {
-		return i.show(all)
-	}
-	if err := i.mapOver(all[:shared]); err != nil {
-		return err
-	}
-	_ = unix.Madvise(all[:shared], unix.MADV_COLLAPSE) // Linux has it since 6.1
-	copy(all[shared:], i.content[shared:])
-	return nil
 }
 
 // release keeps an instance for the next run of a series, or without one in the pool.

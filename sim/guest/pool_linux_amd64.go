@@ -44,7 +44,7 @@ func (p *instancePool) get() *native.Instance {
 // put adds an instance that is ready to run.
 func (p *instancePool) put(instance *native.Instance) {
 	idle := &idleInstance{instance: instance}
-	idle.closer = runtime.AddCleanup(idle, func(i *native.Instance) { _ = i.Close() }, instance)
+	idle.closer = runtime.AddCleanup(idle, func(i *native.Instance) { _ = i.Close() }, instance) //determinism:ok it only frees memory
 	p.idle.Put(idle)
 }
 

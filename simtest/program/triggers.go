@@ -82,11 +82,16 @@ func (t *triggers) syncing(name string) {
 	}
 }
 
-// entering reaches the probes of a call. It ignores the initialization of packages, whose thousands
+// entering reaches the probes of a call. It mutes the initialization of packages, whose thousands
 // of calls after each restart would attract most wildcards, and seldom have state to lose.
 func (t *triggers) entering(breakpoint int) {
-	if t.initialized = t.initialized || breakpoint == t.breakpoints.main; !t.initialized {
-		return
+	if !t.initialized {
+		if breakpoint != t.breakpoints.main {
+			t.control.MuteBreakpoint(breakpoint)
+			return
+		}
+		t.initialized = true
+		t.control.UnmuteAll()
 	}
 	switch b := t.breakpoints; {
 	case b.unselected == nil:
@@ -114,6 +119,7 @@ func (t *triggers) muteIfUnused(breakpoint int) {
 	if slices.ContainsFunc(probes, func(p env.Probe) bool { return world.AwaitsProbe(t.env, p) }) {
 		return
 	}
+	t.breakpoints.probes[breakpoint] = nil // other processes then mute it at its first call
 	t.control.MuteBreakpoint(breakpoint)
 	if s := t.breakpoints.selector; t.breakpoints.unselected != nil {
 		// The next sample needs a call, and afterwards the function may be selected.
