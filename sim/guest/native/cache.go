@@ -7,7 +7,10 @@ import (
 	"embed"
 	"encoding/binary"
 	"encoding/hex"
+	"fmt"
 	"hash/crc32"
+
+	"github.com/cespare/xxhash/v2"
 )
 
 // Cache keeps machine code between processes. Get returns nil for a missing entry.
@@ -29,7 +32,9 @@ func cacheKey(module []byte) string {
 		text, _ := sources.ReadFile(f.Name())
 		h.Write(text)
 	}
-	h.Write(module)
+	// SHA-256 of a large module takes longer than loading its code. Two unrelated checksums
+	// rule out an accidental collision.
+	fmt.Fprint(h, len(module), xxhash.Sum64(module), crc32.ChecksumIEEE(module))
 	return hex.EncodeToString(h.Sum(nil))
 }
 
