@@ -1,9 +1,9 @@
 package guest
 
 import (
-	"runtime"
 	"slices"
 	"sync" //determinism:ok a reused instance equals a new one
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -16,36 +16,44 @@ const (
 	// maxPooledPages is the number of huge pages that an idle instance keeps. They hold the heap of
 	// a server such as etcd.
 	maxPooledPages = 24
+	// maxIdleTime is about the real time of a server's run, so that the next seed finds its instances.
+	maxIdleTime = 5 * time.Second
 )
 
 // instancePool keeps the instances of a program's ended processes for its next ones, in any
-// simulation. Clearing their memory costs less than unmapping it and faulting it in again. The
-// garbage collector closes the instances that stay idle.
+// simulation. Clearing their memory costs less than unmapping it and faulting it in again. It
+// closes the instances that stay idle.
 type instancePool struct {
-	idle sync.Pool // of *idleInstance
+	mu   sync.Mutex
+	idle []idleInstance
 }
 
 type idleInstance struct {
 	instance *native.Instance
-	closer   runtime.Cleanup
+	keep     func() bool // cancels the closing, and reports whether the instance is still open
 }
 
 // get removes and returns an instance that is ready to run, or nil.
 func (p *instancePool) get() *native.Instance {
-	idle, ok := p.idle.Get().(*idleInstance)
-	if !ok {
-		return nil
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for len(p.idle) > 0 {
+		last := p.idle[len(p.idle)-1]
+		p.idle = p.idle[:len(p.idle)-1]
+		isOpen := last.keep()
+		if isOpen {
+			return last.instance
+		}
 	}
-	idle.closer.Stop()
-	runtime.KeepAlive(idle)
-	return idle.instance
+	return nil
 }
 
 // put adds an instance that is ready to run.
 func (p *instancePool) put(instance *native.Instance) {
-	idle := &idleInstance{instance: instance}
-	idle.closer = runtime.AddCleanup(idle, func(i *native.Instance) { _ = i.Close() }, instance) //determinism:ok it only frees memory
-	p.idle.Put(idle)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	closer := time.AfterFunc(maxIdleTime, func() { _ = instance.Close() }) //determinism:ok it only frees memory
+	p.idle = append(p.idle, idleInstance{instance, closer.Stop})
 }
 
 // recycle makes a used instance equal to a new one, but keeps some of its pages resident.

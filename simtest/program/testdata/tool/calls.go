@@ -20,6 +20,9 @@ func descend(n int) int {
 //go:noinline
 func leaf(n int) int { return n }
 
+// Faults do not count this call during initialization, but must still see the later one.
+func init() { leaf(0) }
+
 // largeFrame has the other form of the stack check.
 //
 //go:noinline
