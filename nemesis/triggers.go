@@ -3,6 +3,7 @@ package nemesis
 import (
 	"fmt"
 	"hash/fnv"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -54,12 +55,17 @@ func matches(pattern, point env.Probe) bool {
 
 // point is a probe or a wait that the run has reached.
 type point struct {
-	name     env.Probe
-	hash     uint64
-	visits   int64
-	isRole   bool
-	triggers []pointTrigger
-	ends     []*running // the holds that it may end
+	name      env.Probe
+	successor *point // see pointAfter
+	hash      uint64
+	visits    int64
+	isRole    bool
+	triggers  []pointTrigger
+	ends      []*running // the holds that it may end
+	// The triggers before finished have had their last repetition, and those from started on have
+	// not reached their time. That spares the millions of calls in a guest a look at each fault.
+	finished, started int
+	nextStart         time.Duration // when the next trigger reaches its time
 
 	isWait  bool
 	onAxis  bool // of the race matrix
@@ -114,12 +120,25 @@ func (r *Runner) onProbe(name string, probe env.Probe) {
 	if r.over {
 		return
 	}
+	r.lastPoint = r.pointAfter(r.lastPoint, probe)
+	r.visit(name, r.lastPoint)
+}
+
+// pointAfter returns the point of a probe that follows previous, which may be nil. Programs repeat
+// their sequences of calls, so trying the last successor saves most look-ups of long names.
+func (r *Runner) pointAfter(previous *point, probe env.Probe) *point {
+	if previous != nil && previous.successor != nil && previous.successor.name == probe {
+		return previous.successor
+	}
 	p := r.points[probe]
 	if p == nil {
 		p = r.newPoint(probe)
 		r.points[probe] = p
 	}
-	r.visit(name, p)
+	if previous != nil {
+		previous.successor = p
+	}
+	return p
 }
 
 func (r *Runner) newPoint(name env.Probe) *point {
@@ -163,14 +182,15 @@ func (r *Runner) visit(name string, p *point) {
 		r.release(x, p, rangeID)
 	}
 	now := r.now()
+	live := p.liveTriggers(now)
 	canRace := r.races.canBegin(name, 0)
 	mayChoose := canRace && r.races.mayChoose(p, now)
-	for i := range p.triggers {
-		t := &p.triggers[i]
+	for i := range live {
+		t := &live[i]
 		if t.Kind == Race && !canRace && (t.Priority == 0 || !r.races.canBegin(name, t.Priority)) {
 			continue
 		}
-		if len(t.report.Hits) == t.Times || now < t.At.After || !t.At.isOn(rangeID) || !r.isAt(name, t.At.Node) {
+		if t.isFinished() || now < t.At.After || !t.At.isOn(rangeID) || !r.isAt(name, t.At.Node) {
 			continue
 		}
 		if t.At.Role != "" && r.holderOf(t.At.Role, rangeID) != name {
@@ -183,6 +203,27 @@ func (r *Runner) visit(name string, p *point) {
 		}
 	}
 }
+
+// liveTriggers returns a part of the triggers that has all those for which a visit can count now.
+func (p *point) liveTriggers(now time.Duration) []pointTrigger {
+	if now >= p.nextStart {
+		p.nextStart = math.MaxInt64
+		for i, t := range p.triggers {
+			if now >= t.At.After {
+				p.started = i + 1
+			} else {
+				p.nextStart = min(p.nextStart, t.At.After)
+			}
+		}
+	}
+	for p.finished < p.started && p.triggers[p.finished].isFinished() {
+		p.finished++
+	}
+	return p.triggers[p.finished:p.started]
+}
+
+// isFinished reports whether the fault's last repetition has begun.
+func (x *running) isFinished() bool { return len(x.report.Hits) == x.Times }
 
 // fire begins a fault whose trigger a node has reached, at once or after its delay.
 func (r *Runner) fire(x *running, name string, rangeID int64) {
