@@ -28,6 +28,7 @@ func (g *swarm) themes(initial swarm) []theme {
 		{draw: g.crashesDuringSeveralHolds, weight: 4, operationsOneIn: 4},
 		{draw: g.interruptedOperations, weight: 2, operationsOneIn: 4},
 		{draw: g.jointRestarts, weight: 1, operationsOneIn: 4},
+		{draw: g.powerLossesDuringStalls, weight: 2, operationsOneIn: 4},
 	}
 	if !g.Replicated {
 		return all
@@ -36,6 +37,7 @@ func (g *swarm) themes(initial swarm) []theme {
 		theme{draw: func() { g.changesDuringHolds(initial) }, weight: 4, operationsOneIn: 1},
 		theme{draw: func() { g.outagesOfRoles(initial) }, weight: 2, operationsOneIn: 1},
 		theme{draw: g.stallsOfRoles, weight: 2, operationsOneIn: 2},
+		theme{draw: g.staleRoles, weight: 2, operationsOneIn: 4},
 		theme{draw: g.interruptedRecoveries, weight: 3, operationsOneIn: 2},
 		theme{draw: g.shiftingQuorums, weight: 1, operationsOneIn: 4},
 	)
@@ -203,6 +205,57 @@ func (g *swarm) stallsOfRoles() {
 		f.For = g.between(g.Lease, 2*g.Lease)
 		g.acceptAsIs(f)
 		at += f.For
+	}
+}
+
+// staleRoles repeatedly pauses the holder of a role until it has a successor, and delays its peers'
+// messages for as long. It then serves new requests while it receives the responses from before its
+// pause. After a plain pause, it would learn of its successor at once.
+func (g *swarm) staleRoles() {
+	roles := withPrefix(g.Probes, env.RolePrefix)
+	if len(g.allowedKinds(Pause, Degrade)) < 2 || len(roles) == 0 {
+		return
+	}
+	for at := g.From + g.below(g.Election); at < g.To; at += g.below(g.Election / 2) {
+		holder := roleSelector + pick(g.Rand, roles)
+		pause := Fault{Kind: Pause, Who: [][]string{{holder}}, Times: 1, For: g.between(2*g.Election, 3*g.Election)}
+		pause.At.T = at + g.between(g.Election/2, g.Election)
+		// The delays outlast the pause, because their end delivers all delayed messages.
+		end := pause.At.T + pause.For + g.between(g.Election*3/2, 2*g.Election)
+		delayLinks := func(peers string, from, delay time.Duration) {
+			g.acceptInWindow(Fault{At: Trigger{T: from}, Kind: Degrade, Who: [][]string{{holder}, {peers}}, Times: 1, For: end - from, Link: LinkFault{Delay: delay}})
+		}
+		if !g.acceptInWindow(pause) {
+			at = end
+			continue
+		}
+		// On slow links, requests are in flight when the pause begins.
+		delayLinks(roleSelector+othersRole, at, g.between(g.Election/10, g.Election/3))
+		// Each peer has another delay, so that the retries of one overtake the responses of another.
+		delay := pause.For
+		for _, peer := range g.shuffledMembers(pause.At.T) {
+			delayLinks(peer, pause.At.T, delay)
+			delay += g.between(g.Election/3, g.Election*2/3)
+		}
+		at = end
+	}
+}
+
+// powerLossesDuringStalls repeatedly stalls the disks of some nodes, and cuts their power before any
+// sync completes. They lose whatever they have acknowledged without waiting for its sync.
+func (g *swarm) powerLossesDuringStalls() {
+	if len(g.allowedKinds(StallDisk, PowerLoss)) < 2 {
+		return
+	}
+	for at := g.From + g.below(g.Election); at < g.To; at += g.between(g.Election*3/2, 3*g.Election) {
+		members, length := g.shuffledMembers(at), g.aroundElection(3, 0)
+		for _, node := range subset(g.Rand, members, 2) {
+			loss := g.restart(PowerLoss, node, Trigger{T: at + length})
+			if g.acceptInWindow(loss) {
+				g.acceptAsIs(Fault{At: Trigger{T: at}, Kind: StallDisk, Who: loss.Who, Times: 1, For: length + loss.For})
+			}
+		}
+		at += length
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 // themeFaults returns the faults that a theme draws for some seeds, each in the order of its draws.
 func themeFaults(t *testing.T, draw func(*swarm)) (all [][]Fault) {
 	b := replicatedBounds()
+	b.Families = append(b.Families, Power)
 	for seed := range uint64(20) {
 		g := newSwarm(stream(seed), b)
 		draw(g)
@@ -81,6 +82,33 @@ func TestRestartsInterruptRecoveries(t *testing.T) {
 	}
 	if ofNode == 0 || ofSource == 0 {
 		t.Errorf("%d restarts of the recovering node, and %d of its source", ofNode, ofSource)
+	}
+}
+
+func TestPowerFailsBeforeStallEnds(t *testing.T) {
+	for pair := range slices.Chunk(slices.Concat(themeFaults(t, (*swarm).powerLossesDuringStalls)...), 2) {
+		loss, stall := pair[0], pair[1]
+		during := stall.At.T < loss.At.T && loss.At.T < stall.At.T+stall.For
+		if !during || loss.Who[0][0] != stall.Who[0][0] {
+			t.Errorf("%s does not come during %s", loss, stall)
+		}
+	}
+}
+
+func TestPausedRoleResumesBeforeMessagesOfPeers(t *testing.T) {
+	for _, faults := range themeFaults(t, (*swarm).staleRoles) {
+		pause, slow, peers := faults[0], faults[1], faults[2:5]
+		if slow.At.T >= pause.At.T {
+			t.Errorf("%s does not precede %s", slow, pause)
+		}
+		for i, f := range peers {
+			if f.At != pause.At || f.For <= pause.For || f.Link.Delay < pause.For {
+				t.Errorf("%s delivers messages during %s", f, pause)
+			}
+			if i > 0 && f.Link.Delay == peers[i-1].Link.Delay {
+				t.Errorf("%s has the delay of another peer", f)
+			}
+		}
 	}
 }
 
