@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -73,6 +74,8 @@ type evidence struct {
 	// Log must match the output of some machine, and UnlessLog that of none. They cost a replay.
 	Log       *regexp.Regexp
 	UnlessLog *regexp.Regexp `toml:"unless-log"`
+	// Sequence, if not nil, must occur in that output.
+	Sequence *sequence
 }
 
 func (e *evidence) matchesReport(report string) bool {
@@ -80,10 +83,12 @@ func (e *evidence) matchesReport(report string) bool {
 	return !missing && (e.Unless == nil || !e.Unless.MatchString(report))
 }
 
-func (e *evidence) matchesLogs(logs []string) bool {
+// matchesLogs reports whether the output of a run, by machine, has the evidence.
+func (e *evidence) matchesLogs(output map[string]string) bool {
+	logs := slices.Collect(maps.Values(output))
 	present := e.Log == nil || slices.ContainsFunc(logs, e.Log.MatchString)
 	excluded := e.UnlessLog != nil && slices.ContainsFunc(logs, e.UnlessLog.MatchString)
-	return present && !excluded
+	return present && !excluded && (e.Sequence == nil || e.Sequence.occursIn(output))
 }
 
 func readSystems(file string) (systems map[string]*system, err error) {
@@ -92,7 +97,7 @@ func readSystems(file string) (systems map[string]*system, err error) {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	if unknown := meta.Undecoded(); len(unknown) > 0 {
-		return nil, fmt.Errorf("%s: unknown key %s; use scenario, and report, unless, log and unless-log below bugs", file, unknown[0])
+		return nil, fmt.Errorf("%s: unknown key %s; use scenario, and report, unless, log, unless-log and sequence below bugs", file, unknown[0])
 	}
 	for name, s := range systems {
 		var scenario struct {
@@ -108,6 +113,9 @@ func readSystems(file string) (systems map[string]*system, err error) {
 		for issue, e := range s.Bugs {
 			if len(e.Report) == 0 {
 				return nil, fmt.Errorf("%s: every failure would count for %s %s; set report", file, name, issue)
+			}
+			if q := e.Sequence; q != nil && (len(q.Lines) < 2 || q.Within <= 0) {
+				return nil, fmt.Errorf("%s: the sequence of %s %s is incomplete; set within, and at least two lines", file, name, issue)
 			}
 		}
 	}

@@ -109,6 +109,28 @@ func TestMeasureAndContinue(t *testing.T) {
 	}
 }
 
+func TestSequence(t *testing.T) {
+	e := evidence{Sequence: &sequence{
+		Lines:  []*regexp.Regexp{regexp.MustCompile("^{node}: restored"), regexp.MustCompile("^c1: {node} is stale")},
+		Unless: regexp.MustCompile("^{node}: compacted"),
+		Within: 2 * time.Second,
+	}}
+	for _, c := range []struct {
+		name, n1, n2 string
+		want         bool
+	}{
+		{name: "in order", n1: "T+9.5s  compacted", n2: "T+1s  restored\nT+9s  restored", want: true},
+		{name: "other node", n1: "T+9s  restored"},
+		{name: "too early", n2: "T+7s  restored"},
+		{name: "after the symptom", n2: "T+11s  restored"},
+		{name: "other cause", n2: "T+9s  restored\nT+9.5s  compacted"},
+	} {
+		if got := e.matchesLogs(map[string]string{"n1": c.n1, "n2": c.n2, "c1": "T+10s  n2 is stale"}); got != c.want {
+			t.Errorf("%s: got %t", c.name, got)
+		}
+	}
+}
+
 func TestBadLists(t *testing.T) {
 	for _, text := range []string{"", "etcd\t1\t3.5.2\t3.5.3\n", "system\tissue\tbuggy\tfixed\netcd 1 3.5.2 3.5.3\n"} {
 		if _, err := readList(write(t, t.TempDir(), "bugs.tsv", text)); err == nil {

@@ -80,15 +80,16 @@ func describe(r run.Result) failure {
 	return f
 }
 
-// readLogs returns the output of the machines of the run below a folder.
-func readLogs(folder string) (logs []string, err error) {
+// readLogs returns the output of the machines of the run below a folder, by name.
+func readLogs(folder string) (map[string]string, error) {
+	logs := map[string]string{}
 	files, err := filepath.Glob(filepath.Join(folder, "*", "*.log"))
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			return nil, err
 		}
-		logs = append(logs, string(text))
+		logs[strings.TrimSuffix(filepath.Base(file), ".log")] = string(text)
 	}
 	return logs, err
 }

@@ -148,15 +148,15 @@ func (s *sweep) shows(f failure, e *evidence) (bool, error) {
 	if e == nil || !e.matchesReport(f.Report) {
 		return false, nil
 	}
-	if e.Log == nil && e.UnlessLog == nil {
+	if e.Log == nil && e.UnlessLog == nil && e.Sequence == nil {
 		return true, nil
 	}
 	logs, err := s.logs(f)
 	return err == nil && e.matchesLogs(logs), err
 }
 
-// logs returns the output of a failure's machines. The first call replays the run.
-func (s *sweep) logs(f failure) ([]string, error) {
+// logs returns the output of a failure's machines, by name. The first call replays the run.
+func (s *sweep) logs(f failure) (map[string]string, error) {
 	folder := filepath.Join(s.folder, fmt.Sprint("seed-", f.Seed))
 	if _, err := os.Stat(folder); err == nil {
 		return readLogs(folder)
