@@ -96,10 +96,13 @@ func (g *swarm) fileDamage(f *Fault) {
 	}
 }
 
-// damagedFiles damages, for half of the seeds, files that match Bounds.Damage. Plan.leaves limits
-// the victims to a minority.
+// damagedFiles damages files that match Bounds.Damage: for every seed if Bounds.Kinds names the
+// fault, and otherwise for half of them. Plan.leaves limits the victims to a minority.
 func (g *swarm) damagedFiles() {
-	if len(g.Damage) == 0 || len(g.allowedKinds(DamageFile)) == 0 || g.one(2) {
+	if len(g.Damage) == 0 || len(g.allowedKinds(DamageFile)) == 0 {
+		return
+	}
+	if g.Kinds == nil && g.one(2) {
 		return
 	}
 	for _, victim := range g.shuffled() {
