@@ -27,6 +27,8 @@ type Operation struct {
 	After string
 	// Program is the Place.Program of the nodes that it applies to.
 	Program string
+	// Automatic marks an add-node without a request: the spare joins through the members that it reaches.
+	Automatic bool
 }
 
 // Kind returns the kind of the faults that perform the operation.

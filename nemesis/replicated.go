@@ -115,6 +115,9 @@ func (g *swarm) memberChanges() {
 		return
 	}
 	g.memberSalt = g.Uint64()
+	if g.joinsAcrossPartition(all[add]) {
+		return
+	}
 	topo := g.Model.Topology
 	spares := without(all[add].running(topo.Spares), names(g.membersAt(g.To)))
 	joins := min(len(spares), 1+g.IntN(maxJoins))

@@ -97,7 +97,7 @@ func (o *Operator) declarations() (all []nemesis.Operation) {
 		return nil
 	}
 	for _, op := range o.Operations {
-		all = append(all, nemesis.Operation{Name: op.Name, After: op.After, Program: o.Program})
+		all = append(all, nemesis.Operation{Name: op.Name, After: op.After, Program: o.Program, Automatic: op.Do == nil})
 	}
 	return all
 }

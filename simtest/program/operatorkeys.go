@@ -137,7 +137,8 @@ func (c *operatorSection) AssignNodes(t *nemesis.Topology) {
 	}
 	t.Operations = nil
 	for _, name := range sortedKeys(c.Operations) {
-		t.Operations = append(t.Operations, nemesis.Operation{Name: name, After: c.Operations[name].After, Program: c.Operator.Program})
+		k := c.Operations[name]
+		t.Operations = append(t.Operations, nemesis.Operation{Name: name, After: k.After, Program: c.Operator.Program, Automatic: k.query() == query{}})
 	}
 }
 
