@@ -84,6 +84,7 @@ func hasCode(err error, codes ...int) bool {
 type response struct {
 	Error    *apiError
 	Seq      int64 // of a published message
+	Streams  []string
 	Config   map[string]json.RawMessage
 	State    streamState
 	Cluster  raftGroup
@@ -165,10 +166,14 @@ func streamConfig(name string) object {
 }
 
 // newMessage returns a message with a value. Its size varies, so that the size of a stream is a
-// digest of its contents.
+// digest of its contents. A few messages are large, so that a stream soon fills several blocks.
 func newMessage(subject string, value int64) *nats.Msg {
 	m := nats.NewMsg(subject)
-	m.Data = fmt.Appendf(nil, "%-*d", 12+rand.IntN(500), value)
+	padding := 500
+	if oneIn(12) {
+		padding = 12_000
+	}
+	m.Data = fmt.Appendf(nil, "%-*d", 12+rand.IntN(padding), value)
 	return m
 }
 

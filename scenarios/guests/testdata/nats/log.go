@@ -17,7 +17,7 @@ const (
 	logPrefix    = logStream + "."
 )
 
-// logOnlyDescription is the log's description in a run without other streams.
+// logOnlyDescription is the log's description in a run with logOnly.
 const logOnlyDescription = "the only stream"
 
 // learnWorkload waits until the log exists, and sets logOnly from its description.

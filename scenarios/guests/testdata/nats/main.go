@@ -6,6 +6,7 @@
 // All clients append to one stream and read it back, for the model watch: a message's sequence is
 // its revision. In most runs, each client also owns a stream that removes messages, either a table
 // or a queue. It checks that stream against a ledger, and reports differences as failed assertions.
+// Most clients also create and delete empty streams, and check the list of streams.
 //
 // JetStream does not promise that a read is fresh. So each check judges a response by the
 // sequences in it, and never by its time.
@@ -28,8 +29,8 @@ import (
 // timeout limits a request. It is shorter than an election, so that clients soon try another server.
 const timeout = time.Second
 
-// logOnly limits a run to one stream without consumers. The cluster's metadata then stays idle, so
-// no later change repairs it, and all faults meet the same stream.
+// logOnly limits a run to one replicated stream without consumers, so that all faults meet the same
+// stream. The cluster's metadata then changes only in ways that a catalog checks.
 var logOnly atomic.Bool
 
 var lastUnique atomic.Int64
@@ -54,6 +55,10 @@ func main() {
 	}
 	learnWorkload()
 	go repeat(pick(150*time.Millisecond, 400*time.Millisecond), appendToLog)
+	// In some runs no client does this, because a change of the metadata can repair it.
+	if !oneIn(4) {
+		go runCatalog()
+	}
 	if logOnly.Load() {
 		pollLog()
 		return
