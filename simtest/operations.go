@@ -26,9 +26,10 @@ const (
 // operatorProcess is the Operator of one run.
 type operatorProcess struct {
 	*Operator
-	run      *harness.Run
-	client   *Client       // nil until its machine has started
-	replicas *replicaCheck // nil without Replicas
+	run       *harness.Run
+	client    *Client       // nil until its machine has started
+	replicas  *replicaCheck // nil without Replicas
+	transfers *transferCheck
 
 	requests  env.Queue[nemesis.OperationRequest]
 	changes   []*memberChange     // in progress
@@ -60,6 +61,7 @@ func (d *deployment) addOperator() {
 	if p.Replicas != nil {
 		p.replicas = newReplicaCheck(p)
 	}
+	p.transfers = newTransferCheck(p)
 	d.operator = p
 	d.world.AddOperator(func(t env.Task, e env.Env) error { return p.serve(t, d.newClient(e)) })
 }
@@ -116,11 +118,19 @@ func (p *operatorProcess) perform(t env.Task, q nemesis.OperationRequest) {
 		q.Report(err)
 	case op.declaration().ChangesMembers():
 		p.changeMembers(t, op, q)
-	case q.Node == "":
-		q.Report(p.attempt(t, op, p.pick(p.candidates(op))))
+	case op.MustTakeEffect && p.transfers.isUndisturbed():
+		q.Report(p.transfers.perform(t, op, q))
 	default:
-		q.Report(p.attempt(t, op, q.Node))
+		q.Report(p.attempt(t, op, p.target(op, q)))
 	}
+}
+
+// target returns the node of a request, or a random candidate if it names none.
+func (p *operatorProcess) target(op *Operation, q nemesis.OperationRequest) string {
+	if q.Node == "" {
+		return p.pick(p.candidates(op))
+	}
+	return q.Node
 }
 
 // checkRequest returns an error if a request does not fit the present members.
@@ -254,6 +264,7 @@ func (p *operatorProcess) runFinal(checks func(env.Task)) {
 // finish makes the final checks, after the clients have stopped. It omits the operations after a
 // violation: each would wait for the liveness bound, and a system in a livelock is slow to simulate.
 func (p *operatorProcess) finish(t env.Task) {
+	p.transfers.awaitVerdict(t)
 	p.awaitChanges(t)
 	// The replicas come first, because an operation may wake one that is stuck.
 	if p.replicas != nil {
@@ -342,7 +353,7 @@ func (p *operatorProcess) verdicts() (all []checker.Verdict) {
 	if len(p.Operations) == 0 {
 		return all
 	}
-	v := checker.Verdict{Check: operationsCheck, Valid: checker.OK, Counts: p.counts(), Unjudged: true}
+	v := checker.Verdict{Check: operationsCheck, Valid: checker.OK, Counts: p.counts(), Unjudged: p.transfers.judged == 0}
 	var attempts, successes int64
 	for _, op := range p.Operations {
 		attempts += p.attempts[op.Name]
@@ -351,9 +362,9 @@ func (p *operatorProcess) verdicts() (all []checker.Verdict) {
 			v.Unjudged = false
 		}
 	}
-	switch {
-	case len(p.failures) > 0:
-		v.Valid, v.Summary, v.Details = checker.Violation, p.failures[0], slices.Clone(p.failures[1:])
+	switch failures := slices.Concat(p.transfers.failures, p.failures); {
+	case len(failures) > 0:
+		v.Valid, v.Summary, v.Details = checker.Violation, failures[0], failures[1:]
 	case !p.finished:
 		v.Valid, v.Summary, v.Unjudged = checker.Unknown, unfinished, false
 	default:
@@ -379,6 +390,9 @@ func (p *operatorProcess) summarize(out *run.Result) {
 	for _, op := range p.Operations {
 		if p.attempts[op.Name] > 0 {
 			out.Goals = append(out.Goals, run.EventCount{Check: operationsCheck, Kind: "a successful " + op.Name, Count: min(1, int64(len(p.succeeded[op.Name])))})
+		}
+		if op.MustTakeEffect {
+			out.Goals = append(out.Goals, run.EventCount{Check: operationsCheck, Kind: "a " + op.Name + " before any other fault", Count: min(1, p.transfers.judged)})
 		}
 	}
 	var warnings []string

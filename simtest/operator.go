@@ -39,6 +39,9 @@ type Operation struct {
 	// MustSucceed requires it to succeed at the end of the run, within the liveness bound, for each
 	// initial node that is still a member. For add-node and decommission it applies to those begun.
 	MustSucceed bool
+	// MustTakeEffect requires the node of a leader-transfer to be the next leader if Do returns nil.
+	// It applies until the first fault of another kind, and transfers do not overlap until then.
+	MustTakeEffect bool
 	// StartFirst has add-node start the spare before the request instead of after its success.
 	// Do may then be nil.
 	StartFirst bool
@@ -146,6 +149,10 @@ func (o *Operator) validateOperation(op *Operation, probes []env.Probe) error {
 		return fmt.Errorf(`via = "node" needs a running node: set start-first`)
 	case kind == nemesis.LeaderTransfer && op.MustSucceed && !slices.Contains(probes, env.Probe(env.RolePrefix+op.leaderRole())):
 		return fmt.Errorf("must-succeed needs to know which node leads already: declare the role leader")
+	case op.MustTakeEffect && kind != nemesis.LeaderTransfer:
+		return fmt.Errorf("must-take-effect is for leader-transfer: remove it")
+	case op.MustTakeEffect && !slices.Contains(probes, env.Probe(env.RolePrefix+op.leaderRole())):
+		return fmt.Errorf("must-take-effect needs to know which node leads: declare the role leader")
 	case op.After != "" && kind != nemesis.Operate:
 		return fmt.Errorf("after is for operations with names of your own: remove it")
 	}

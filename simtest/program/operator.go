@@ -26,7 +26,7 @@ func (c *operatorSection) operator() *simtest.Operator {
 	o := &simtest.Operator{Program: c.Operator.Program}
 	for _, name := range sortedKeys(c.Operations) {
 		k := c.Operations[name]
-		op := simtest.Operation{Name: name, Via: k.Via, After: k.After, MustSucceed: k.MustSucceed, StartFirst: k.StartFirst}
+		op := simtest.Operation{Name: name, Via: k.Via, After: k.After, MustSucceed: k.MustSucceed, MustTakeEffect: k.MustTakeEffect, StartFirst: k.StartFirst}
 		if k.query() != (query{}) {
 			op.Do = func(t env.Task, client *simtest.Client, node, via string) error {
 				return c.exchange(t, client, node, via).operate(k)

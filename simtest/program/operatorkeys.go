@@ -51,11 +51,12 @@ type operationKeys struct {
 	Call    string `toml:"call,omitempty"`
 	Match   string `toml:"match,omitempty"`
 	// Already matches the responses, of any status, which say that the operation was done before.
-	Already     string `toml:"already,omitempty"`
-	Via         string `toml:"via,omitempty"`
-	After       string `toml:"after,omitempty"`
-	MustSucceed bool   `toml:"must-succeed,omitempty"`
-	StartFirst  bool   `toml:"start-first,omitempty"`
+	Already        string `toml:"already,omitempty"`
+	Via            string `toml:"via,omitempty"`
+	After          string `toml:"after,omitempty"`
+	MustSucceed    bool   `toml:"must-succeed,omitempty"`
+	MustTakeEffect bool   `toml:"must-take-effect,omitempty"`
+	StartFirst     bool   `toml:"start-first,omitempty"`
 }
 
 // roleKeys is an entry of [roles]. A node has the role once it writes a line that matches Log, or
