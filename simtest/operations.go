@@ -308,14 +308,25 @@ func (p *operatorProcess) performRequired(t env.Task) (performed bool) {
 		if !op.MustSucceed || op.declaration().ChangesMembers() {
 			continue
 		}
-		for _, node := range p.requiredNodes(op) {
-			err := p.retry(t, func() error {
+		nodes, earlierSuccesses := p.requiredNodes(op), len(p.succeeded[op.Name])
+		for j, node := range nodes {
+			try := func() error {
 				if !slices.Contains(p.candidates(op), node) {
 					return nil
 				}
 				performed = true
 				return p.attempt(t, op, node)
-			})
+			}
+			err := p.retry(t, try)
+			// A fault can delay the announcement of a leader until after that of its successor. The
+			// first transfer may thus go to the real leader, which must hand the leadership over first.
+			mayLead := op.declaration().Kind() == nemesis.LeaderTransfer && len(p.succeeded[op.Name]) == earlierSuccesses
+			if err != nil && mayLead && j+1 < len(nodes) {
+				handoverErr := p.attempt(t, op, nodes[j+1])
+				if handoverErr == nil {
+					err = p.retry(t, try)
+				}
+			}
 			if err != nil {
 				p.fail(op, node, err)
 				return true

@@ -1,6 +1,7 @@
 package simtest
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -50,5 +51,22 @@ func TestMustTakeEffectNeedsTransferAndRole(t *testing.T) {
 		if _, err := o.Validate(probes); err == nil {
 			t.Errorf("%s with the probes %q is accepted", name, probes)
 		}
+	}
+}
+
+// n3 has announced the role last, although n1 leads.
+func TestFinalTransfersSurviveLateAnnouncement(t *testing.T) {
+	for unelectable, exit := range map[string]int{"": run.ExitOK, "n1": run.ExitLiveness} {
+		leader := "n1"
+		transfer := func(_ env.Task, c *Client, node, _ string) error {
+			if node == leader || node == unelectable {
+				return errors.New("refused")
+			}
+			leader = node
+			world.AnnounceRole(c, node, "leader")
+			return nil
+		}
+		s := operated(t, Operator{Operations: []Operation{{Name: "leader-transfer", Do: transfer, MustSucceed: true}}}, "")
+		expectVerdict(t, withLeader(s, "n3"), exit, "")
 	}
 }
