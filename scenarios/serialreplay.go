@@ -69,6 +69,7 @@ func (x *run) attachReplay(cfg *cluster.Config) {
 		record.Command(id, index, c)
 		db.Command(c)
 	}
+	w.SetHonorsLevels(cfg.Isolation.Honor)
 	w.Attach(db, x.reference, replaydb.Reference(w.Replay.Postgres))
 }
 

@@ -87,3 +87,29 @@ func TestJobTransitions(t *testing.T) {
 		}
 	}
 }
+
+func TestDescriptorProblems(t *testing.T) {
+	for _, c := range []struct {
+		damage func(*catalog.Table)
+		want   string
+	}{
+		{func(*catalog.Table) {}, ""},
+		{func(t *catalog.Table) { t.Columns[0].NotNull = false }, "primary key is nullable"},
+		{func(t *catalog.Table) { t.Indexes[1].Storing = []catalog.ColumnID{9} }, "index i has a column that does not exist"},
+		{func(t *catalog.Table) { t.Indexes[1].State = catalog.WriteOnly }, "has no job"},
+		{func(t *catalog.Table) { t.Checks = []catalog.Check{{Name: "c", Columns: []catalog.ColumnID{9}}} }, "constraint c has a column"},
+		{func(t *catalog.Table) { t.References = nil }, "unknown to its parent"},
+		{func(t *catalog.Table) { t.ForeignKeys = nil }, "has no constraint 1"},
+		{func(t *catalog.Table) { t.Indexes[1].Predicate = "v > 0" }, "references no unique key"},
+	} {
+		desc := table()
+		desc.Indexes[1].Unique = true
+		desc.ForeignKeys = []catalog.ForeignKey{{ID: 1, Columns: []catalog.ColumnID{1}, RefTable: desc.ID, RefColumns: []catalog.ColumnID{2}}}
+		desc.References = []catalog.Reference{{Table: desc.ID, Constraint: 1}}
+		c.damage(desc)
+		got := descriptorProblem(desc, map[catalog.ID]*catalog.Table{desc.ID: desc})
+		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}

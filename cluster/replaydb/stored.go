@@ -46,6 +46,11 @@ func (d *Database) AuditStoredData() replay.Audit {
 			a.transition(current[t.ID], t, at)
 			current[t.ID] = t
 		}
+		for _, t := range tables {
+			if problem := descriptorProblem(t, current); problem != "" {
+				a.fail(t, at, "%s", problem)
+			}
+		}
 		if len(a.Problems) > 0 {
 			a.Event = event
 		}

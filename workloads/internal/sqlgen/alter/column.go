@@ -64,6 +64,7 @@ func (g *Generator) addColumnOf(t *smith.Table, c *smith.Column) *Change {
 	command := "ADD COLUMN " + g.optional(10, "IF NOT EXISTS ") + c.Definition()
 	change := alterTable(t, command, effects, func() { t.Columns = append(t.Columns, c) })
 	change.volatile = c.Unpredictable
+	change.added = c
 	return change
 }
 

@@ -7,7 +7,9 @@
 // behind only causes errors that the reference must return too.
 //
 // Generator.Next draws independent changes. A Trial aims a chain of them at one column, and counts
-// the combinations.
+// the combinations. A rewrite trial (Generator.RewriteTrial) runs several jobs on a table of six
+// rows. Before each step, its writes make rows collide, cross the backfill and return, and other
+// changes aim at the same column.
 //
 // The reference has no regions and no placement. Changes of localities, regions, zones and ranges
 // are marked as physical: they must not affect any result.

@@ -62,6 +62,8 @@ type Change struct {
 	// table and command are set if the change is one command of ALTER TABLE.
 	table   *smith.Table
 	command string
+	// added is the column of ADD COLUMN, or nil.
+	added *smith.Column
 	// volatile is set if the change gives rows values that differ on the reference.
 	volatile bool
 }

@@ -44,7 +44,7 @@ func (g *Generator) marginalIndex(t *smith.Table) *Change {
 	if g.chance(70) {
 		c.Before = append(c.Before, write("UPDATE %s SET %s = %s WHERE %s", t.FullName(), key[0].Column.Name, g.value(t, key[0].Column), where))
 	}
-	if g.regional() {
+	if g.regional() && g.focus == nil { // a trigger of a trial would fire here, and not on the reference
 		c.Before = append(c.Before, moveRows(t, pick(g, g.opts.Regions), where.String()+" AND "+k.Name+" % 2 = 0"))
 	}
 	return c
@@ -81,6 +81,10 @@ func (g *Generator) dropIndex(t *smith.Table) *Change {
 	if x == nil || len(t.Indexes) < 2 && g.chance(80) {
 		return nil
 	}
+	return g.dropIndexOf(t, x)
+}
+
+func (g *Generator) dropIndexOf(t *smith.Table, x *smith.Index) *Change {
 	effects := serial.Change{Names: []string{x.Name}, Transient: []string{classData}}
 	if x.Unique {
 		effects.Transient, effects.Writes, effects.Reads = append(effects.Transient, codeUnique), []string{t.Name}, []string{t.Name}
@@ -116,18 +120,25 @@ func (g *Generator) addUnique(t *smith.Table) *Change {
 	if len(t.Indexes) >= maxIndexes || len(x.Columns) == 0 {
 		return nil
 	}
+	return g.addUniqueOf(t, x, !g.opts.Postgres && g.chance(25))
+}
+
+// addUniqueOf adds x as a constraint. Only one without an index may be partial.
+func (g *Generator) addUniqueOf(t *smith.Table, x *smith.Index, withoutIndex bool) *Change {
 	effects := serial.Change{Names: []string{x.Name}, Transient: []string{codeUnique}, Writes: []string{t.Name}}
-	withoutIndex := sqltext.If(!g.opts.Postgres && g.chance(25), "WITHOUT INDEX ")
-	return alterTable(t, "ADD CONSTRAINT "+x.Name+" UNIQUE "+withoutIndex+"("+smith.KeyList(x.Columns)+")", effects, func() {
+	definition := sqltext.If(withoutIndex, "WITHOUT INDEX ") + "(" + smith.KeyList(x.Columns) + ")" + sqltext.Clause(" WHERE ", x.Where.String())
+	return alterTable(t, "ADD CONSTRAINT "+x.Name+" UNIQUE "+definition, effects, func() {
 		g.constraints = append(g.constraints, x)
 		g.addIndex(t, x)
 	})
 }
 
+const notValidClause = " NOT VALID"
+
 // notValid sometimes returns the clause that skips the validation of existing rows. PostgreSQL
 // checks such rows again on every update, while CockroachDB only checks changed columns.
 func (g *Generator) notValid() string {
-	return sqltext.If(!g.opts.Postgres && g.chance(20), " NOT VALID")
+	return sqltext.If(!g.opts.Postgres && g.chance(20), notValidClause)
 }
 
 func (g *Generator) addCheck(t *smith.Table) *Change {
@@ -213,11 +224,6 @@ func (g *Generator) alterPrimaryKey(t *smith.Table) *Change {
 	return g.setPrimaryKey(t, key)
 }
 
-// keyOfFocus makes the focused column the whole primary key, whether or not its values are distinct.
-func (g *Generator) keyOfFocus(t *smith.Table) *Change {
-	return g.setPrimaryKey(t, g.keyColumns(t, func(c *smith.Column) bool { return c == g.focus }))
-}
-
 // setPrimaryKey returns the change to a key, with random directions. It returns nil if the key is empty.
 func (g *Generator) setPrimaryKey(t *smith.Table, key []smith.IndexColumn) *Change {
 	if len(key) == 0 || len(t.Indexes) >= maxIndexes {
@@ -247,7 +253,7 @@ func (g *Generator) setPrimaryKey(t *smith.Table, key []smith.IndexColumn) *Chan
 
 // rowKey returns the columns of the primary key, or nil if their values differ on the reference.
 func rowKey(t *smith.Table) []*smith.Column {
-	key := lists.Map(t.PrimaryKey, func(k smith.IndexColumn) *smith.Column { return k.Column })
+	key := columnsOfKey(t.PrimaryKey)
 	if len(key) == 0 || !lists.ContainsAll(visibleColumns(t), key) {
 		return nil
 	}

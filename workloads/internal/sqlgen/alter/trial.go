@@ -26,8 +26,8 @@ type Trial struct {
 	columnKind string
 	// addsColumn is set if ADD COLUMN creates the column, and not CREATE TABLE.
 	addsColumn bool
-	// hasTwins is set if the change makes the column unique, while a client adds and removes duplicates.
-	hasTwins bool
+	// rewrite is set by RewriteTrial, whose trials have no plan.
+	rewrite *rewrite
 	// nextKey is above the counter of every row.
 	nextKey int
 	// queries read the dependents, and drops remove those that outlive the table.
@@ -55,7 +55,8 @@ func (s *Step) Answered(interrupts bool) {
 type Stage struct {
 	// Steps belong in one transaction. A single one may run as a job.
 	Steps []func() *Step
-	// During belongs between two steps of that job, or after the stage if it has none. It may be nil.
+	// During belongs between two steps of that job. It may be nil. A rewrite trial can call it any number
+	// of times. Other trials call it once, after the stage if that has no job.
 	During func() *Step
 }
 
@@ -98,7 +99,6 @@ type trialPlan struct {
 	timing     string
 	dependents []dependent
 	columnKind string // empty: any
-	hasTwins   bool
 }
 
 // trialPlans divides the space into plans. Each round groups the dependents differently, and all
@@ -141,7 +141,6 @@ func trialPlans(round uint64) (plans []trialPlan) {
 				dependents: append([]dependent{d}, others[:min(len(others), 3)]...)})
 		}
 	}
-	plans = append(plans, twinPlans()...)
 	rng.Shuffle(len(plans), func(i, j int) { plans[i], plans[j] = plans[j], plans[i] })
 	return plans
 }
@@ -153,29 +152,37 @@ const plannedDraws = 20
 // dependent and timing in each of its rounds. The trial's table is random, and replaces all others
 // in the model. The generator's Smith must have all features of tables enabled.
 func (g *Generator) TrialNumber(n uint64, spaces *space.Set) *Trial {
-	g.Smith.Schema.Tables = nil
 	perRound := uint64(len(trialPlans(0)))
 	plan := trialPlans(n / perRound)[n%perRound]
-	tr := &Trial{g: g, spaces: newTrialSpaces(spaces), timing: plan.timing, change: plan.change, planned: plan.dependents, hasTwins: plan.hasTwins}
+	tr := g.newTrial(spaces)
+	tr.timing = plan.timing
+	tr.change = plan.change
+	tr.planned = plan.dependents
 	for draws := 0; tr.column == nil || draws < maxDraws && !tr.allowsChange(); draws++ {
 		tr.table, tr.column = g.Smith.NewTable(), nil
 		if len(tr.table.Columns) > maxColumns/2 || len(tr.table.Indexes) > 2 { // the trial needs room for its own
 			continue
 		}
-		if tr.hasTwins && !admitsTwins(tr.table) {
-			continue
-		}
-		if tr.columnKind = plan.columnKind; tr.columnKind == "" || draws >= plannedDraws && !tr.hasTwins {
+		if tr.columnKind = plan.columnKind; tr.columnKind == "" || draws >= plannedDraws {
 			tr.columnKind = pick(g, columnKinds())
 		}
 		tr.column = drawUntil(func() *smith.Column { return g.Smith.NewColumn(tr.table) }, func(c *smith.Column) bool {
 			return columnKind(c) == tr.columnKind && !slices.ContainsFunc(tr.planned, func(d dependent) bool { return d.accepts != nil && !d.accepts(c.Type) })
 		})
-		if tr.addsColumn = tr.timing == withColumn || !tr.hasTwins && g.chance(50); !tr.addsColumn && tr.column != nil {
+		if tr.addsColumn = tr.timing == withColumn || g.chance(50); !tr.addsColumn && tr.column != nil {
 			tr.column.Unpredictable = false // all rows get their values from statements
 		}
 	}
 	return tr
+}
+
+// newTrial returns a trial without a table, and removes all tables from the model.
+func (g *Generator) newTrial(spaces *space.Set) *Trial {
+	g.Smith.Schema.Tables = nil
+	if g.regional() {
+		g.regionType.Labels = g.opts.Regions // trials drop no region
+	}
+	return &Trial{g: g, spaces: newTrialSpaces(spaces)}
 }
 
 // allowsChange reports whether the table has what the change and the dependents need, such as a
@@ -196,8 +203,11 @@ func (tr *Trial) allowsChange() bool {
 	return c != nil && c.Kind == ""
 }
 
-// Stages returns the trial's schema changes, in order. Call it once.
+// Stages returns the trial's schema changes, in order. The first creates the table. Call it once.
 func (tr *Trial) Stages() []Stage {
+	if tr.Rewrites() {
+		return tr.rewrite.stages()
+	}
 	var dependents []func() *Step
 	for _, d := range tr.planned {
 		dependents = append(dependents, func() *Step { return tr.addDependent(d) })
@@ -288,12 +298,37 @@ func dropIfExists(kind, name string) serial.Statement {
 	return ddl(&serial.Change{}, "DROP %s IF EXISTS %s CASCADE", kind, name)
 }
 
-// Audit reads the table, its definition and its dependents, and compares computed columns with their
-// expressions.
+// LeaseDescriptor returns a query that makes a transaction use the table's present descriptor, and reads no row.
+func (tr *Trial) LeaseDescriptor() serial.Statement {
+	return serial.Statement{SQL: "SELECT 1 FROM " + tr.table.FullName() + " WHERE false", Physical: true}
+}
+
+// AuditRows reads the rows and the indexes that need an expression, and checks computed columns and
+// constraints. The check of the stored data covers the other indexes.
+func (tr *Trial) AuditRows(run QueryFunc) {
+	t := tr.table
+	run(throughIndex(t, `"primary"`, selectList(t), "true"))
+	for _, x := range t.Indexes {
+		if !isPlain(x) && !slices.Contains(tr.g.constraints, x) {
+			tr.g.AuditIndex(t, x, run)
+		}
+	}
+	for _, c := range lists.Filter(visibleColumns(t), func(c *smith.Column) bool { return !c.Computed.IsZero() }) {
+		run(expressionCheck(t, c, c.Computed.String()))
+	}
+	for _, t := range tr.g.Tables() {
+		tr.g.auditConstraints(t, run)
+	}
+}
+
+// Audit reads a plain index, the table's definition and its dependents. It includes AuditRows, except in
+// a rewrite trial, which needs that after each stage.
 func (tr *Trial) Audit(run QueryFunc) {
-	tr.g.auditRows(tr.table, run)
-	for _, c := range lists.Filter(visibleColumns(tr.table), func(c *smith.Column) bool { return !c.Computed.IsZero() }) {
-		run(expressionCheck(tr.table, c, c.Computed.String()))
+	if !tr.Rewrites() {
+		tr.AuditRows(run)
+	}
+	if x := pick(tr.g, lists.Filter(tr.table.Indexes, isPlain)); x != nil {
+		tr.g.AuditIndex(tr.table, x, run)
 	}
 	for _, s := range slices.Concat(tr.queries, definitionChecks(tr.table)) {
 		run(s)

@@ -28,7 +28,7 @@ func dependents() []dependent {
 		{name: "index key", create: index(func(x *smith.Index, c *smith.Column) bool { return inKey(x.Columns, c) && !x.Unique && !x.Inverted })},
 		{name: "unique key", create: index(func(x *smith.Index, c *smith.Column) bool { return inKey(x.Columns, c) && x.Unique }), readsValues: true},
 		{name: "inverted key", create: index(func(x *smith.Index, c *smith.Column) bool { return inKey(x.Columns, c) && x.Inverted }),
-			accepts: func(t smith.Type) bool { return t.Array || t.Name == "jsonb" }},
+			accepts: isContainer},
 		{name: "index expression", create: index(func(x *smith.Index, c *smith.Column) bool {
 			return slices.ContainsFunc(x.Columns, func(k smith.IndexColumn) bool { return k.Expr.Uses(c) })
 		})},

@@ -10,12 +10,27 @@ import (
 
 // trialSpaces count which features have met in the trials of a run.
 type trialSpaces struct {
-	changes, columns, steps *space.Counter
+	changes, columns, steps, collisions, rivals *space.Counter
 }
 
 func newTrialSpaces(set *space.Set) trialSpaces {
 	changes := lists.Map(tableKinds(), func(k kind) string { return k.name })
+	rewriteName := func(k rewriteKind) string { return k.name }
 	return trialSpaces{
+		collisions: set.Counter(&space.Space{
+			Name: "rewrite steps",
+			Axes: []space.Axis{
+				{Name: "change and step", Open: true},
+				{Name: "write", Values: lists.Map(collisionKinds(), func(k collisionKind) string { return k.name })},
+			},
+		}),
+		rivals: set.Counter(&space.Space{
+			Name: "overlapping changes",
+			Axes: []space.Axis{
+				{Name: "job", Open: true},
+				{Name: "second change", Values: lists.Map(rewriteKinds(), rewriteName)},
+			},
+		}),
 		changes: set.Counter(&space.Space{
 			Name: "schema changes",
 			Axes: []space.Axis{

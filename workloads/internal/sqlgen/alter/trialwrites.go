@@ -52,17 +52,13 @@ func writeKinds() []writeKind {
 }
 
 // writesPerStep is small, because a later write to a row can repair what an earlier one got wrong.
-// The trial's own change meets all kinds of write, since its combination with the dependents is rare.
-// So does a rollback.
-const writesPerStep = 3
+// The trial's own change meets more, since its combination with the dependents is rare.
+const writesPerStep, writesPerOwnStep = 2, 4
 
 // Writes returns writes to run while the job of c is at the named step, preferring the kinds that
-// have not met this step. In a trial with twins they are those of twinWrites. Without a job, c is nil.
+// have not met this step. Without a job, c is nil.
 func (tr *Trial) Writes(c *Change, step string) []TrialWrite {
 	w := tr.writerDuring(c)
-	if c != nil && c.Kind == tr.change.name && tr.hasTwins {
-		return w.twinWrites(step) // other writes could repair the entries
-	}
 	var steps []string
 	if c != nil {
 		steps = tr.stepNames(c, step)
@@ -73,6 +69,10 @@ func (tr *Trial) Writes(c *Change, step string) []TrialWrite {
 	valid := !slices.Contains(tr.created, "trigger") // its function does not follow changes of the column
 	cautious := w
 	cautious.prefersNull = true
+	limit := writesPerStep
+	if c != nil && c.Kind == tr.change.name {
+		limit = writesPerOwnStep
+	}
 	var all []TrialWrite
 	for _, k := range leastVisited(tr.g, writeKinds(), func(k writeKind) (n int64) {
 		for _, name := range steps {
@@ -80,7 +80,7 @@ func (tr *Trial) Writes(c *Change, step string) []TrialWrite {
 		}
 		return n
 	}) {
-		if len(all) == writesPerStep && (c == nil || c.Kind != tr.change.name && !strings.HasPrefix(step, "reverting")) {
+		if len(all) == limit {
 			break
 		}
 		if sql := k.generate(w); sql != "" {

@@ -130,7 +130,15 @@ func (a *attempt) complete() {
 }
 
 // interrupted reports whether a fault or contention ended the transaction.
-func (a *attempt) interrupted() bool { return a.err != nil && causedByFault(a.err) }
+func (a *attempt) interrupted() bool {
+	return a.err != nil && causedByFault(a.err) && !a.canceledByTrial()
+}
+
+// canceledByTrial reports whether the transaction started a job that a trial has canceled. The job has
+// then been rolled back, and the trial continues.
+func (a *attempt) canceledByTrial() bool {
+	return a.client.held != nil && a.err.Code == serial.CodeCanceled && strings.Contains(a.err.Message, "job canceled")
+}
 
 // exec runs a text and returns its results. It reports internal errors, and claims an excuse for
 // interruptions.
@@ -206,7 +214,7 @@ func (a *attempt) implicit(statements ...serial.Statement) {
 	last := &results[len(results)-1]
 	if a.ambiguous = false; last.Failed() {
 		a.fail(last, &statements[min(len(results), len(statements))-1])
-		a.ambiguous = mayHaveCommitted(last)
+		a.ambiguous = mayHaveCommitted(last) && !a.canceledByTrial()
 		if a.Implicit && !causedByFault(last) {
 			a.Steps[0].Result = last
 		}

@@ -23,7 +23,8 @@
 //     no 40001 names a write that never committed.
 //   - excuses: historical reads within the GC TTL find their data.
 //   - stored-data: at each change of a descriptor, rows decode, public indexes agree with their
-//     table, NOT NULL columns have values, and columns that a job has dropped have none.
+//     table, NOT NULL columns have values, and columns that a job has dropped have none. The
+//     descriptor names no missing column, and each foreign key has its unique key.
 //   - jobs: none takes a step while paused or after its end, or succeeds after a cancel.
 //   - liveness: after healing, the last 12 statements that timed out get an answer, and none waits
 //     for a transaction that has only changed descriptors.

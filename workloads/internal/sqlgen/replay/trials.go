@@ -23,106 +23,42 @@ type jobHolder interface {
 	DelayBackfills(delay func() time.Duration)
 }
 
-// heldJob is the change of a trial whose job may be running.
-type heldJob struct {
-	trial  *alter.Trial
-	change *alter.Change
-	// interruption is the change to make between two steps, or nil.
-	interruption func() *alter.Step
-	steps        []string // that have had their writes
-	// cancelAt is the number of the step, from 1, before which the job is canceled, or 0. Each part
-	// of a backfill counts, as it does in started.
-	cancelAt, started int
-	// delayAfter is the number of waits after which the job is delayed within its step, or 0.
-	delayAfter int
-	// failed is set if a fault has left the model uncertain.
-	failed bool
-}
-
 const (
 	// cancelPercent is the share of jobs that are canceled before one of their first cancelSteps steps,
 	// so that writes meet rollbacks too.
-	cancelPercent, cancelSteps = 45, 8
+	cancelPercent, cancelSteps = 20, 8
 	// writeDraws is how often a kind of write is tried until it affects a row.
-	writeDraws = 3
-	// stepWaits is about the number of waits in one step of a backfill.
-	stepWaits = 28
-	// stepDelay is long enough for a few writes. It has to end by itself, since the job may hold locks.
-	stepDelay, writesPerDelay = 15 * time.Millisecond, 2
+	writeDraws = 2
+	// rivalPercent is the share of the jobs of rewrite trials that meet other schema changes.
+	rivalPercent = 60
+	// maxRivals is small, because a rival that makes a job fail hides the effects of the others.
+	maxRivals = 3
 )
 
-// trialsPerSeed is about the number of trials in a run of the scenario schema-steps, so that each
-// seed continues the sequence of the previous one.
-const trialsPerSeed = 20
+// trialsPerSeed is the least number of trials in a run. Every second one is a rewrite trial, and the
+// others continue the sequence of the previous seed.
+const trialsPerSeed = 8
 
-// trialPoll is how often a held job and the client that serves it look at each other.
-const trialPoll = 2 * time.Millisecond
-
-// holdJob runs in the task of a job before each step, and waits for the other client.
-func (w *Workload) holdJob(t env.Task, step string) {
-	j := w.held
-	if j == nil {
-		return
+// writeDuring runs at most limit writes at the job's latest step.
+func (c *client) writeDuring(j *heldJob, limit int) {
+	if j.nextRival != nil && j.rivals == 0 {
+		return // these writes need a certain model, which a table with two changes lacks
 	}
-	w.await(t, trialPoll, func(c *client) (last *attempt) {
-		last, j.delayAfter, j.started = &attempt{}, 1+c.Rand.IntN(stepWaits), j.started+1
-		isNew := !slices.Contains(j.steps, step)
-		if isNew {
-			j.steps = append(j.steps, step)
-			last = c.writeDuring(j, math.MaxInt)
-		}
-		if next := j.interruption; next != nil && isNew && c.chance(50) {
-			// No writes follow: the model of a table with two open changes is uncertain.
-			w.held, j.interruption = nil, nil
-			j.failed = !c.runStep(next(), true)
-		} else if j.started == j.cancelAt {
-			last = c.transact(func(a *attempt) { a.implicit(alter.ControlJobs("CANCEL", "running")) })
-		}
-		return last
-	})
-}
-
-// delayJob has the other client write in the middle of a step, such as between the backfill's read
-// of a row and its write of the index entry.
-func (w *Workload) delayJob() time.Duration {
-	j := w.held
-	if j == nil || j.delayAfter == 0 {
-		return 0
-	}
-	if j.delayAfter--; j.delayAfter > 0 {
-		return 0
-	}
-	w.requests = append(w.requests, &request{run: func(c *client) *attempt {
-		if len(c.open) == 0 { // the job has ended, and the model has changed
-			return &attempt{}
-		}
-		if c.chance(50) {
-			return c.transact(func(a *attempt) { a.implicit(j.trial.WideWrite(j.change)) })
-		}
-		return c.writeDuring(j, writesPerDelay)
-	}})
-	return stepDelay
-}
-
-// writeDuring runs at most limit writes at the job's latest step, and returns the last one. That is
-// empty if the step has none.
-func (c *client) writeDuring(j *heldJob, limit int) *attempt {
-	last := &attempt{}
-	writes := j.trial.Writes(j.change, j.steps[len(j.steps)-1])
+	writes := j.trial.Writes(j.change, j.step())
 	for _, write := range writes[:min(limit, len(writes))] {
 		for range writeDraws {
-			last = c.transact(func(a *attempt) { a.implicit(write.Statement) })
-			if last.checkValid(write); last.acknowledged && last.Steps[0].Result.Count > 0 {
+			a := c.transact(func(a *attempt) { a.implicit(write.Statement) })
+			a.checkValid(write)
+			if a.acknowledged && a.Steps[0].Result.Count > 0 {
 				write.Wrote()
 				break
 			}
-			if len(c.open) == 0 { // the job has ended, and the model has changed
+			if j.ended { // the model has changed
 				break
 			}
 			write.Statement = write.Redraw()
 		}
 	}
-	return last
 }
 
 // serveTrials runs the request of a job, if there is one.
@@ -130,21 +66,33 @@ func (c *client) serveTrials() bool { return len(c.requests) == 0 || !c.serve().
 
 // runTrial runs one trial. It returns false if a fault ended it.
 func (c *client) runTrial() bool {
+	c.inTrial = true
+	defer func() { c.inTrial = false }()
 	c.settleLost(false)
 	// The objects of the last trial stay for the checks at the end of the run.
 	if c.trial != nil && !c.runChanges([]*alter.Change{{Statements: c.trial.Drop()}}, true, false) {
 		return false
 	}
-	tr := c.generator().TrialNumber(c.Seed*trialsPerSeed+c.trials, c.Spaces)
-	c.trial, c.trials = tr, c.trials+1
-	for _, stage := range tr.Stages() {
+	tr := c.nextTrial()
+	c.trial = tr
+	stages := tr.Stages()
+	create := stages[0].Steps[0]()
+	if !c.runStep(create, false) {
+		return false
+	}
+	if !c.isLatestChange(create) { // the database has refused the table
+		return true
+	}
+	for _, stage := range stages[1:] {
 		if !c.runStage(tr, stage) {
 			return false
 		}
 	}
 	a := c.transact(func(a *attempt) {
 		a.control("BEGIN")
-		a.runWrites(tr)
+		if !tr.Rewrites() {
+			a.runWrites(tr)
+		}
 		tr.Audit(a.queries(math.MaxInt))
 		a.commit()
 	})
@@ -152,49 +100,108 @@ func (c *client) runTrial() bool {
 	return a.acknowledged
 }
 
-// runStage reports whether the model still describes the database.
+func (c *client) nextTrial() *alter.Trial {
+	c.trials++
+	if c.trials%2 == 1 {
+		return c.generator().RewriteTrial(c.Spaces)
+	}
+	return c.generator().TrialNumber((c.Seed*trialsPerSeed+c.trials)/2, c.Spaces)
+}
+
+// runStage runs a stage, and reports whether the model still describes the database.
 func (c *client) runStage(tr *alter.Trial, stage alter.Stage) bool {
 	if len(stage.Steps) > 1 {
 		return c.runTogether(tr, stage.Steps)
 	}
-	j := &heldJob{trial: tr, interruption: stage.During}
-	if stage.During == nil && c.chance(cancelPercent) {
+	if tr.Rewrites() {
+		return c.runRewrite(tr, stage)
+	}
+	j := &heldJob{trial: tr, nextRival: stage.During, rivalPercent: 40}
+	if stage.During != nil {
+		j.rivals = 1
+	} else if c.chance(cancelPercent) {
 		j.cancelAt = 1 + c.Rand.IntN(cancelSteps)
 	}
 	if s := stage.Steps[0](); s != nil {
-		if len(s.Before) > 0 && !c.runChanges([]*alter.Change{{Statements: s.Before}}, true, false) {
-			return false
-		}
-		s.Before, j.change, c.held = nil, s.Change, j
-		committed := len(c.committedChanges)
-		ok := c.runStep(s, false)
-		if c.held = nil; !ok || j.failed || len(c.open) > 0 {
+		if !c.runHeld(j, s) {
 			return false
 		}
 		// Later stages need the change, and repeating it shows what the rollback has left behind.
-		if j.cancelAt > 0 && j.started >= j.cancelAt && len(c.committedChanges) == committed {
+		if j.cancelAt > 0 && j.started >= j.cancelAt && !c.isLatestChange(s) {
 			return c.runStage(tr, stage)
 		}
 	}
-	return j.interruption == nil || c.runStage(tr, alter.Stage{Steps: []func() *alter.Step{j.interruption}})
+	return j.rivals == 0 || c.runStage(tr, alter.Stage{Steps: []func() *alter.Step{stage.During}})
+}
+
+// runRewrite is runStage for a rewrite trial. It audits the rows after each job, before the next
+// one can repair them.
+func (c *client) runRewrite(tr *alter.Trial, stage alter.Stage) bool {
+	s := stage.Steps[0]()
+	j := &heldJob{trial: tr}
+	if c.overlapChance(rivalPercent) {
+		j.nextRival = stage.During
+		j.rivals = 1 + c.Rand.IntN(maxRivals)
+		j.rivalPercent = 30 + c.Rand.IntN(70) // jobs have between one and ten steps
+	}
+	if c.chance(cancelPercent) {
+		j.cancelAt = 1 + c.Rand.IntN(cancelSteps)
+	}
+	if !c.runHeld(j, s) {
+		return false
+	}
+	if j.started == 0 && !c.isLatestChange(s) { // it was refused
+		return true
+	}
+	return c.transact(func(a *attempt) {
+		a.control("BEGIN")
+		tr.AuditRows(a.queries(math.MaxInt))
+		a.commit()
+	}).acknowledged
+}
+
+// runHeld runs a change whose job stops before each step. It reports whether the model still describes the database.
+func (c *client) runHeld(j *heldJob, s *alter.Step) bool {
+	if !c.prepareStep(s) {
+		return false
+	}
+	j.change = s.Change
+	c.held = j
+	defer func() { c.held = nil }()
+	if j.trial.Rewrites() && j.nextRival == nil && c.overlapChance(oldVersionPercent) {
+		released := false
+		c.postWrites(j, func(c *client) { c.writeWithBothVersions(j, func() { released = true }) })
+		waitUntil(c.task, holdLimit, func() bool { return released })
+	}
+	return c.runStep(s, false) && !j.failed && len(c.open) == 0
+}
+
+// prepareStep runs the statements that a change needs first. It returns false if a fault ended them.
+func (c *client) prepareStep(s *alter.Step) bool {
+	return len(s.Before) == 0 || c.runChanges([]*alter.Change{{Statements: s.Before}}, true, false)
+}
+
+// isLatestChange reports whether s is the last change that has succeeded.
+func (c *client) isLatestChange(s *alter.Step) bool {
+	return c.committedChanges[len(c.committedChanges)-1].Change == s.Change
 }
 
 // runStep runs a change by itself, followed by its checks. It returns false if a fault ended it.
 func (c *client) runStep(s *alter.Step, interrupts bool) bool {
-	if s == nil {
-		return true
-	}
-	if !c.runChanges([]*alter.Change{s.Change}, s.NeedsTxn || len(s.Statements) > 1, false) {
-		return false
-	}
-	if !interrupts && c.held != nil && len(c.held.steps) > 0 {
+	ok := c.runChanges([]*alter.Change{s.Change}, s.NeedsTxn || len(s.Statements) > 1, false)
+	if j := c.held; j != nil && !interrupts {
+		j.ended = true
 		// Writes from the last step must not overlap the next statements, which may run at READ COMMITTED.
-		c.await(c.task, trialPoll, func(*client) *attempt { return &attempt{} })
+		isQuiet := waitUntil(c.task, holdLimit, func() bool { return j.isIdle() && j.rival == nil })
+		ok = ok && isQuiet
+	}
+	if !ok {
+		return false
 	}
 	s.Answered(interrupts)
 	// The replay takes a statement from the same instant to be older than the change.
 	c.task.Sleep(time.Microsecond)
-	if n := len(c.committedChanges); len(s.Checks) > 0 && c.committedChanges[n-1].Change == s.Change {
+	if len(s.Checks) > 0 && c.isLatestChange(s) {
 		c.transact(func(a *attempt) { a.implicit(s.Checks...) })
 	}
 	return true

@@ -35,6 +35,8 @@ type Workload struct {
 	db        Database
 	reference *serial.Reference
 	builtIn   *serial.Reference
+	// locksTables is set if a schema change waits for the other changes of its table.
+	locksTables bool
 
 	gen      *alter.Generator
 	routines *procedural.Generator // used instead of gen if Replay.Routines is set
@@ -44,6 +46,7 @@ type Workload struct {
 	routinesNamed bool
 	trial         *alter.Trial // the latest one, if Replay.Steps is set
 	trials        uint64       // that have started
+	inTrial       bool         // the other clients must stay to serve its jobs
 	held          *heldJob
 	playback      *playback // replaces the generators if it is not nil
 
@@ -87,6 +90,10 @@ func (w *Workload) Attach(db Database, reference, builtIn *serial.Reference) {
 	}
 }
 
+// SetHonorsLevels tells the workload whether the database runs each transaction at the isolation level
+// that it requests. Schema changes then take table locks.
+func (w *Workload) SetHonorsLevels(honors bool) { w.locksTables = honors }
+
 // historyKey stands for all tables in the history.
 const historyKey = "tables"
 
@@ -109,6 +116,9 @@ const minCommitted, minSchemaChanges = 50, 10
 func (w *Workload) BelowQuota(*history.History) bool {
 	if w.playback != nil {
 		return w.playback.unfinished()
+	}
+	if w.Replay.Steps && w.Replay.Changers > 0 && w.trials < trialsPerSeed {
+		return true
 	}
 	return w.committed < minCommitted || w.Replay.Changers > 0 && w.schemaChanges < minSchemaChanges
 }
@@ -233,7 +243,7 @@ func (w *Workload) Run(t env.Task, dc *driver.Client) {
 	if slices.Contains(w.changers, dc.Name()) {
 		step, think = change, changeThink
 	}
-	for !dc.Done() && t.Sleep(max(dc.Pause(think), time.Millisecond)) == nil {
+	for (!dc.Done() || w.inTrial) && t.Sleep(max(dc.Pause(think), time.Millisecond)) == nil {
 		if !step() && t.Sleep(w.Backoff(dc)) != nil {
 			return
 		}
