@@ -346,7 +346,7 @@ func (w *collider) moveSeveral() []serial.Statement {
 	return w.shift(c, pick(w.g, []int{-candidateValues, candidateValues}), append(rows, w.anyRow())...)
 }
 
-// changeValue gives a column a new value, or the one that it has.
+// changeValue sets a column to a new value, or the one that it has.
 func (w *collider) changeValue() []serial.Statement {
 	row, c := w.anyRow(), w.target()
 	if w.g.chance(20) {
@@ -381,7 +381,7 @@ func (w *collider) keyColumn() *smith.Column {
 	}))
 }
 
-// takeOverKey gives one row the key that another row gives up in the same statement.
+// takeOverKey returns a statement in which one row gets the old key of another.
 func (w *collider) takeOverKey() []serial.Statement {
 	taker, giver := w.twoRows()
 	c := w.keyColumn()

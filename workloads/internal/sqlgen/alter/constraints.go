@@ -19,7 +19,7 @@ func (g *Generator) auditConstraints(t *smith.Table, run QueryFunc) {
 		counts = append(counts, fmt.Sprintf(format, args...))
 	}
 	for _, x := range lists.Filter(g.namedIndexes(t), func(x *smith.Index) bool { return x.Unique }) {
-		// A concatenation is NULL if a part is, and the optimizer cannot tell that it is unique.
+		// A concatenation is NULL if a part is, and the optimizer cannot infer that it is unique.
 		key := strings.Join(lists.Map(x.Columns, func(k smith.IndexColumn) string {
 			if k.Column != nil {
 				return "quote_literal(" + k.Column.Name + "::TEXT)"

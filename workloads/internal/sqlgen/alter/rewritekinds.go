@@ -24,20 +24,20 @@ type rewriteKind struct {
 func rewriteKinds() []rewriteKind {
 	return []rewriteKind{
 		{"alter primary key", 26, 6, (*rewrite).changePrimaryKey},
-		{"locality", 34, 8, (*rewrite).changeLocality},
+		{"locality", 50, 8, (*rewrite).changeLocality},
 		{"unique index", 12, 4, func(r *rewrite) *Change { return r.createIndex(true) }},
 		{"create index", 7, 6, func(r *rewrite) *Change { return r.createIndex(false) }},
 		{"add unique", 2, 3, onColumn((*Generator).addUnique)},
 		{"unique without index", 3, 2, (*rewrite).addUniqueWithoutIndex},
 		{"alter type", 18, 8, onColumn((*Generator).alterType)},
-		{"add column", 12, 6, (*rewrite).addFilledColumn},
+		{"add column", 15, 6, (*rewrite).addFilledColumn},
 		{"add indexed column", 5, 2, (*rewrite).addIndexedColumn},
 		{"drop column", 9, 12, onColumn((*Generator).dropColumn)},
 		{"drop index", 4, 12, (*rewrite).dropIndex},
 		{"add check", 3, 3, (*rewrite).addRangeCheck},
-		{"reference to a parent", 6, 2, func(r *rewrite) *Change { return r.referenceParent(r.g.chance(20)) }},
+		{"reference to a parent", 8, 2, func(r *rewrite) *Change { return r.referenceParent(r.g.chance(20)) }},
 		{"reference from a child", 5, 4, func(r *rewrite) *Change { return r.referenceFromChild(r.g.chance(20)) }},
-		{"remove a referenced key", 6, 40, (*rewrite).removeReferencedKey},
+		{"remove a referenced key", 5, 90, (*rewrite).removeReferencedKey},
 		{"column nullability", 0, 14, onColumn((*Generator).alterNullability)},
 		{"column default", 0, 3, onColumn((*Generator).alterDefault)},
 		{"column option", 0, 2, (*rewrite).dropStored},
@@ -213,7 +213,7 @@ func (r *rewrite) removeReferencedKey() *Change {
 	if f == nil {
 		return nil
 	}
-	if r.job != nil && !strings.Contains(r.job.command, f.Name) && g.chance(85) {
+	if r.job != nil && !strings.Contains(r.job.command, f.Name) && g.chance(93) {
 		return nil
 	}
 	x := pick(g, lists.Filter(g.namedIndexes(f.Parent), func(x *smith.Index) bool { return x.Unique && inKey(x.Columns, f.ParentColumns[0]) }))
@@ -231,7 +231,7 @@ func (r *rewrite) removeReferencedKey() *Change {
 	})
 }
 
-// setOnUpdate gives a column a value that each update of a client assigns, but none of a backfill.
+// setOnUpdate adds an ON UPDATE clause, which a client's update must apply and a backfill must not.
 func (r *rewrite) setOnUpdate() *Change {
 	c := pick(r.g, lists.Filter(r.g.plainColumns(r.table), func(c *smith.Column) bool { return c != r.group && !slices.Contains(r.candidates, c) }))
 	if c == nil {

@@ -32,6 +32,8 @@ type heldJob struct {
 	// writing is set while a client writes. Writers take turns, since transactions that overlap
 	// below SERIALIZABLE have no serial order.
 	writing bool
+	// blockedAt is the number of transactions that had begun when a write was last blocked.
+	blockedAt int
 	// ended is set once the change has returned, and failed if a fault has left the model uncertain.
 	ended, failed bool
 }
@@ -53,8 +55,8 @@ const (
 	publishTime = 100 * time.Millisecond
 	// trialPoll is how often a held job and the clients that serve it look at each other.
 	trialPoll = 4 * time.Millisecond
-	// rivalLimit is how long a job waits for a rival, which may in turn be waiting for the job.
-	rivalLimit = 2 * time.Second
+	// rivalLimit is how long a job waits for a rival, which may be waiting for its table lock.
+	rivalLimit = 300 * time.Millisecond
 	// holdLimit ends the waits for a client that has died.
 	holdLimit = 20 * time.Second
 	// oldVersionPercent is the share of new descriptors that meet a transaction with the previous one.
@@ -120,16 +122,33 @@ func (w *Workload) holdJob(t env.Task, step string) {
 	if r := j.rival; r != nil && t != j.task {
 		r.waiting = r.stepsAhead == 0
 		r.stepsAhead--
-		waitUntil(t, holdLimit, func() bool { return !r.waiting || j.ended })
+		waitUntil(t, holdLimit, func() bool { return !r.waiting || j.ended || w.held != j })
 		return
 	}
 	j.task = t
-	if !waitUntil(t, holdLimit, j.isIdle) {
+	if !w.awaitWriter(t, j, j.isIdle) {
 		return
 	}
 	released := false
 	w.postWrites(j, func(c *client) { c.meetStep(j, step, func() { released = true }) })
-	waitUntil(t, holdLimit, func() bool { return released || j.isIdle() })
+	w.awaitWriter(t, j, func() bool { return released || j.isIdle() })
+}
+
+// awaitWriter holds a job until done returns true, and reports whether it has. The job continues
+// earlier if a write is blocked, because the job's statement may have the lock that it needs.
+func (w *Workload) awaitWriter(t env.Task, j *heldJob, done func() bool) bool {
+	for !done() && w.held == j && len(w.attempts) != j.blockedAt && t.Err() == nil {
+		begun := len(w.attempts)
+		limit := requestLimit
+		if !w.locksTables {
+			limit = holdLimit
+		}
+		hasProgress := func() bool { return done() || len(w.attempts) != begun || w.held != j }
+		if !waitUntil(t, limit, hasProgress) {
+			j.blockedAt = begun
+		}
+	}
+	return done()
 }
 
 // meetStep does what is due before a step of a job. It may call release to let the step begin earlier.
@@ -159,6 +178,9 @@ func (c *client) meetStep(j *heldJob, step string, release func()) {
 		c.transact(func(a *attempt) { a.implicit(alter.ControlJobs("CANCEL", "running")) })
 	case j.rivals > 0 && c.chance(j.rivalPercent):
 		c.startRival(j)
+		for j.rival == nil && j.rivals > 0 && c.chance(50) { // short jobs have too few steps for one each
+			c.startRival(j)
+		}
 	case j.trial.Rewrites() && !isChunk && c.overlapChance(oldVersionPercent):
 		c.writeWithBothVersions(j, release)
 	case !j.trial.Rewrites() || j.nextRival == nil && c.chance(40):
@@ -185,7 +207,11 @@ func (c *client) startRival(j *heldJob) {
 			j.failed = true
 		}
 	})
-	waitUntil(c.task, rivalLimit, func() bool { return j.rival == nil || r.waiting })
+	limit := holdLimit
+	if c.locksTables {
+		limit = rivalLimit
+	}
+	waitUntil(c.task, limit, func() bool { return j.rival == nil || r.waiting })
 }
 
 // delayJob has a client write in the middle of a step, such as between the backfill's read

@@ -32,7 +32,7 @@ const (
 	// rivalPercent is the share of the jobs of rewrite trials that meet other schema changes.
 	rivalPercent = 60
 	// maxRivals is small, because a rival that makes a job fail hides the effects of the others.
-	maxRivals = 3
+	maxRivals = 4
 )
 
 // trialsPerSeed is the least number of trials in a run. Every second one is a rewrite trial, and the

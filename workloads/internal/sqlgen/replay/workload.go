@@ -90,7 +90,7 @@ func (w *Workload) Attach(db Database, reference, builtIn *serial.Reference) {
 	}
 }
 
-// SetHonorsLevels tells the workload whether the database runs each transaction at the isolation level
+// SetHonorsLevels records whether the database runs each transaction at the isolation level
 // that it requests. Schema changes then take table locks.
 func (w *Workload) SetHonorsLevels(honors bool) { w.locksTables = honors }
 
