@@ -19,7 +19,6 @@ type tableSplits struct {
 
 const (
 	// tableSplitDelay batches the tables of a migration, and skips those that are dropped at once.
-	// It also covers the schema changes whose announcement was dropped by the rate limit.
 	tableSplitDelay   = 2 * time.Second
 	tableSplitTimeout = 30 * time.Second
 )

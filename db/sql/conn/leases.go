@@ -322,16 +322,30 @@ func (c *Conn) announce() error {
 }
 
 // announceInterval is the minimum time between two announcements. It does not apply where schema
-// changes hold table locks: a skipped announcement delays a change by seconds.
+// changes hold table locks, since other statements would wait for it too.
 const announceInterval = 250 * time.Millisecond
 
-// announce asks all nodes to look for a new schema version or a claim.
+// announce asks all nodes to look for a new schema version or a claim. Calls within announceInterval of
+// an announcement share one at the end of that interval.
 func (s *Server) announce() {
 	s.catalogs.News()
-	if now := s.cfg.Env.Mono(); s.cfg.Announce != nil && (s.announced == 0 || s.cfg.Isolation.Honor || now-s.announced >= announceInterval) {
-		s.announced = now
-		s.cfg.Announce()
+	if s.cfg.Announce == nil || s.announcePending {
+		return
 	}
+	wait := s.announced + announceInterval - s.cfg.Env.Mono()
+	if s.announced == 0 || s.cfg.Isolation.Honor || wait <= 0 {
+		s.sendAnnouncement()
+		return
+	}
+	// Other nodes may have acted on the last announcement already, and would keep their leases.
+	s.announcePending = true
+	s.cfg.Env.After(wait, "sql: announce the schema", s.sendAnnouncement)
+}
+
+func (s *Server) sendAnnouncement() {
+	s.announcePending = false
+	s.announced = s.cfg.Env.Mono()
+	s.cfg.Announce()
 }
 
 // descriptorsLoaded runs when the lease manager has read the newest descriptors.

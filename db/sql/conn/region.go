@@ -129,8 +129,7 @@ func (s *Server) resumePlacement(cat *schema.Catalog) {
 	}
 }
 
-// announcePlacement makes ranges follow the schema. Unlike announce it is not rate-limited, because no
-// change may be missed.
+// announcePlacement makes ranges follow the schema. Unlike announce it is not delayed by a rate limit.
 func (s *Server) announcePlacement() {
 	if s.cfg.Announce != nil {
 		s.cfg.Announce()

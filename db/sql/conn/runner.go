@@ -57,7 +57,8 @@ func (r *runner) parse(sql string) (*portal.Statement, error) {
 	return r.statement(all[0].Tree), nil
 }
 
-// run plans and executes an internal statement with the table privileges of cat.
+// run plans and executes an internal statement with the table privileges of cat, and records whether it
+// uses a shared table.
 func (r *runner) run(cat *schema.Catalog, s *portal.Statement, emit func(*types.Batch) error) error {
 	if r.evaluator != "" {
 		defer r.c.vars.RunAs(r.evaluator)()
@@ -67,7 +68,8 @@ func (r *runner) run(cat *schema.Catalog, s *portal.Statement, emit func(*types.
 	if err != nil {
 		return err
 	}
-	if len(p.Versions) > 0 && !slices.ContainsFunc(p.Versions, func(v plan.Version) bool { return r.cat.Own(v.ID) }) {
+	// Versions also lists types and functions, which a constant default can use without reading a row.
+	if len(s.Prepared.Tables) > 0 && !slices.ContainsFunc(p.Versions, func(v plan.Version) bool { return r.cat.Own(v.ID) }) {
 		r.usedSharedTable = true
 	}
 	if emit == nil {

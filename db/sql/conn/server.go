@@ -87,6 +87,7 @@ type Server struct {
 
 	claims           int           // number of claims so far
 	announced        time.Duration // time of the last announcement by the monotonic clock, or 0
+	announcePending  bool          // a timer will send the next announcement
 	placementResumed bool
 }
 

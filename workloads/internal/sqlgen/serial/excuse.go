@@ -11,8 +11,6 @@ import (
 	"simulacrum/workloads/internal/sqlname"
 )
 
-const codeUnique = "23505"
-
 // issuedChange is a schema change whose transaction committed.
 type issuedChange struct {
 	*Change
@@ -124,22 +122,11 @@ func (r *replayer) changeCauses(x *Txn, s *Statement, got *Result) bool {
 			return true // the job's statement may no longer fit the table that the job found
 		case !c.inProgress(x):
 			return false
-		case got.Code == codeUnique && r.log.Mentions(text, c.Names) && r.copiesDroppedKey(c):
-			return true
 		case s.Change != nil:
 			// A half-built element can block a change, through any chain of dependencies.
 			return got.Code == codeDependencies || got.Code == codeObjectState || r.log.Mentions(text, c.Names)
 		}
 		return sqlclient.HasClass(got.Code, c.Transient...) && r.log.Mentions(text, c.Names)
-	})
-}
-
-// copiesDroppedKey reports whether a unique key of a table was dropped while the job of c was copying
-// its indexes. Writers enforce the copy until the job has noticed that and has been rolled back.
-func (r *replayer) copiesDroppedKey(c issuedChange) bool {
-	return c.txn.Steps[0].Physical && slices.ContainsFunc(r.changes, func(o issuedChange) bool {
-		// Only the loss of a unique key invalidates the reads of a whole table.
-		return overlapsJob(o.txn.Commit, c.txn) && r.log.Mentions(strings.Join(o.Reads, " "), c.Names)
 	})
 }
 

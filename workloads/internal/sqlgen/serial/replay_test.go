@@ -60,18 +60,6 @@ func job(start, visible int64, value string) *Txn {
 	})
 }
 
-// relocation returns a job that copies the indexes of the table a, and changes no value.
-func relocation(start, visible int64) *Txn {
-	return with(job(start, visible, "a"), func(x *Txn) {
-		x.Steps[0].Physical = true
-		x.Steps[0].Change.Transient = nil
-	})
-}
-
-func dropKey(time int64) *Txn {
-	return with(set(time, "a"), func(x *Txn) { x.Steps[0].Change = &Change{Reads: []string{"a"}} })
-}
-
 func TestReplay(t *testing.T) {
 	for _, c := range []struct {
 		name     string
@@ -88,9 +76,6 @@ func TestReplay(t *testing.T) {
 		{"error in no concurrent state", []*Txn{set(10, "a"), duplicate(15, "a"), set(20, "b")}, true},
 		{"job applies when it is visible", []*Txn{set(10, "a"), job(20, 40, "b"), get(30, "a"), get(50, "b")}, false},
 		{"transient error during a job", []*Txn{set(10, "a"), job(20, 40, "a"), duplicate(30, "a")}, false},
-		{"duplicate in the copy of a dropped key", []*Txn{relocation(20, 40), dropKey(25), duplicate(30, "a")}, false},
-		{"duplicate in a key that was never copied", []*Txn{dropKey(10), relocation(20, 40), duplicate(30, "a")}, true},
-		{"duplicate after the copy is gone", []*Txn{relocation(20, 40), dropKey(25), duplicate(50, "a")}, true},
 		{"transient error after a job", []*Txn{set(10, "a"), job(20, 40, "a"), duplicate(50, "a")}, true},
 	} {
 		r, err := Replay(&Log{Txns: c.txns}, &Reference{Open: func() (Session, error) { return &register{}, nil }})

@@ -101,9 +101,12 @@ func Drop(e *ddl.Statement, s *tree.Drop) error {
 }
 
 // dropLater starts a job that removes an index, unless a foreign key needs it. Queries stop using
-// it at once.
+// it at once. It returns ErrWhole if a copy of the index must go too, since that belongs to another job.
 func dropLater(e *ddl.Statement, t *catalog.Table, at int) error {
 	x := &t.Indexes[at]
+	if len(orphanedCopies(t, x)) > 0 {
+		return ddl.ErrWhole
+	}
 	// Nodes with the older descriptor still read the index, so writers must maintain it.
 	x.State = catalog.WriteOnly
 	x.Job = e.Job.ID
@@ -112,10 +115,13 @@ func dropLater(e *ddl.Statement, t *catalog.Table, at int) error {
 	return ReleaseReferences(e, t, func(f *catalog.ForeignKey) bool { return !tabledesc.UniqueOn(t, f.RefColumns) }, false)
 }
 
-// Remove removes an index, unless a foreign key rests on it.
+// Remove removes an index and its orphaned copies. Without cascade, it fails if a foreign key needs the index.
 func Remove(e *ddl.Statement, t *catalog.Table, at int, cascade bool) error {
 	x := t.Indexes[at]
 	t.Indexes = slices.Delete(t.Indexes, at, at+1)
+	if e.Job == nil { // for a job, dropLater has found none
+		removeOrphanedCopies(e, t, &x)
+	}
 	// This follows the deletion, because another index may be unique on the same columns.
 	if err := ReleaseReferences(e, t, func(f *catalog.ForeignKey) bool { return !tabledesc.UniqueOn(t, f.RefColumns) }, cascade); err != nil {
 		return err
