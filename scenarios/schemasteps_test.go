@@ -44,3 +44,34 @@ func TestWritesMeetEveryStepOfABackfill(t *testing.T) {
 		}
 	}
 }
+
+// Stored scenarios have two clients, so a held job must not wait for a third.
+func TestSchemaStepsWithOneWriter(t *testing.T) {
+	soak.Slow(t)
+	t.Parallel()
+	s, err := Parse(`
+name = "one-writer"
+duration = "12s"
+workload = {name = "replay", think = "1s", replay = {steps = true, changers = 1, distributed = -1}}
+faults.families = []
+checks.liveness = "3s"
+knobs = {perturb = false, set = {"sql.online" = 1}}
+topology = {ranges = 1, replicas = 1, region = [{name = "us-east", zones = ["a"], nodes = 1, clients = 2}]}
+`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := s.Resolve(1, server.Knobs(), server.Probes())
+	if err != nil {
+		t.Fatal(err)
+	}
+	res, err := Run(r, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, v := range res.Verdicts {
+		if v.Valid != checker.OK {
+			t.Error(v)
+		}
+	}
+}

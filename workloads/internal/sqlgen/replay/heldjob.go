@@ -32,8 +32,6 @@ type heldJob struct {
 	// writing is set while a client writes. Writers take turns, since transactions that overlap
 	// below SERIALIZABLE have no serial order.
 	writing bool
-	// blockedAt is the number of transactions that had begun when a write was last blocked.
-	blockedAt int
 	// ended is set once the change has returned, and failed if a fault has left the model uncertain.
 	ended, failed bool
 }
@@ -82,6 +80,18 @@ func (c *client) overlapChance(percent int) bool {
 	return c.chance(percent)
 }
 
+// writers returns the number of clients that serve held jobs.
+func (w *Workload) writers() int { return len(w.clients) - len(w.changers) }
+
+// drawsBothVersions reports whether the next step meets writeWithBothVersions, which takes two writers.
+func (c *client) drawsBothVersions() bool {
+	return c.writers() > 1 && c.overlapChance(oldVersionPercent)
+}
+
+// allowsRivals reports whether a rival can begin during a job. With table locks it waits for the
+// job's end, so another writer must serve the remaining steps.
+func (w *Workload) allowsRivals() bool { return w.writers() > 1 || !w.locksTables }
+
 // post asks any idle client to call run.
 func (w *Workload) post(run func(c *client)) *request {
 	r := &request{run: func(c *client) *attempt {
@@ -116,7 +126,7 @@ func (j *heldJob) step() string {
 // holdJob runs in the task of a job before each step, and waits for the writes and the rival of that step.
 func (w *Workload) holdJob(t env.Task, step string) {
 	j := w.held
-	if j == nil {
+	if j == nil || w.writers() == 0 {
 		return
 	}
 	if r := j.rival; r != nil && t != j.task {
@@ -126,29 +136,12 @@ func (w *Workload) holdJob(t env.Task, step string) {
 		return
 	}
 	j.task = t
-	if !w.awaitWriter(t, j, j.isIdle) {
+	if !waitUntil(t, holdLimit, j.isIdle) {
 		return
 	}
 	released := false
 	w.postWrites(j, func(c *client) { c.meetStep(j, step, func() { released = true }) })
-	w.awaitWriter(t, j, func() bool { return released || j.isIdle() })
-}
-
-// awaitWriter holds a job until done returns true, and reports whether it has. The job continues
-// earlier if a write is blocked, because the job's statement may have the lock that it needs.
-func (w *Workload) awaitWriter(t env.Task, j *heldJob, done func() bool) bool {
-	for !done() && w.held == j && len(w.attempts) != j.blockedAt && t.Err() == nil {
-		begun := len(w.attempts)
-		limit := requestLimit
-		if !w.locksTables {
-			limit = holdLimit
-		}
-		hasProgress := func() bool { return done() || len(w.attempts) != begun || w.held != j }
-		if !waitUntil(t, limit, hasProgress) {
-			j.blockedAt = begun
-		}
-	}
-	return done()
+	waitUntil(t, holdLimit, func() bool { return released || j.isIdle() || w.held != j })
 }
 
 // meetStep does what is due before a step of a job. It may call release to let the step begin earlier.
@@ -176,12 +169,12 @@ func (c *client) meetStep(j *heldJob, step string, release func()) {
 	case j.rival != nil:
 	case j.started == j.cancelAt:
 		c.transact(func(a *attempt) { a.implicit(alter.ControlJobs("CANCEL", "running")) })
-	case j.rivals > 0 && c.chance(j.rivalPercent):
+	case j.rivals > 0 && c.allowsRivals() && c.chance(j.rivalPercent):
 		c.startRival(j)
 		for j.rival == nil && j.rivals > 0 && c.chance(50) { // short jobs have too few steps for one each
 			c.startRival(j)
 		}
-	case j.trial.Rewrites() && !isChunk && c.overlapChance(oldVersionPercent):
+	case j.trial.Rewrites() && !isChunk && c.drawsBothVersions():
 		c.writeWithBothVersions(j, release)
 	case !j.trial.Rewrites() || j.nextRival == nil && c.chance(40):
 		j.delayAfter = 1 + c.Rand.IntN(stepWaits)
@@ -189,7 +182,8 @@ func (c *client) meetStep(j *heldJob, step string, release func()) {
 }
 
 // startRival has another client change the schema. It returns when that change has ended, or when
-// its job waits for the held one, so that either of them can finish first.
+// its job waits for the held one, so that either of them can finish first. A single writer makes
+// the whole change itself.
 func (c *client) startRival(j *heldJob) {
 	j.rivals--
 	s := j.nextRival()
@@ -197,16 +191,21 @@ func (c *client) startRival(j *heldJob) {
 		return
 	}
 	r := &rival{Step: s, stepsAhead: math.MaxInt}
-	if j.trial.Rewrites() && c.chance(60) {
-		r.stepsAhead = c.Rand.IntN(1 + c.Rand.IntN(cancelSteps/2))
-	}
 	j.rival = r
-	c.post(func(c *client) {
+	run := func(c *client) {
 		defer func() { j.rival = nil }()
 		if c.held != j || !c.prepareStep(s) || !c.runStep(s, true) {
 			j.failed = true
 		}
-	})
+	}
+	if c.writers() == 1 {
+		run(c)
+		return
+	}
+	if j.trial.Rewrites() && c.chance(60) {
+		r.stepsAhead = c.Rand.IntN(1 + c.Rand.IntN(cancelSteps/2))
+	}
+	c.post(run)
 	limit := holdLimit
 	if c.locksTables {
 		limit = rivalLimit

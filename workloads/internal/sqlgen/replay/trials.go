@@ -168,7 +168,7 @@ func (c *client) runHeld(j *heldJob, s *alter.Step) bool {
 	j.change = s.Change
 	c.held = j
 	defer func() { c.held = nil }()
-	if j.trial.Rewrites() && j.nextRival == nil && c.overlapChance(oldVersionPercent) {
+	if j.trial.Rewrites() && j.nextRival == nil && c.drawsBothVersions() {
 		released := false
 		c.postWrites(j, func(c *client) { c.writeWithBothVersions(j, func() { released = true }) })
 		waitUntil(c.task, holdLimit, func() bool { return released })

@@ -55,6 +55,7 @@ type Workload struct {
 	inFlight []*attempt
 	open     []*openChange
 	polled   int64    // when lost changes were last looked up
+	clients  []string // that have started
 	changers []string // the clients that change the schema
 	recent   []serial.Statement
 	timedOut []hang
@@ -217,6 +218,9 @@ const changerPace = 2
 
 // Run implements driver.Workload.
 func (w *Workload) Run(t env.Task, dc *driver.Client) {
+	if !slices.Contains(w.clients, dc.Name()) {
+		w.clients = append(w.clients, dc.Name())
+	}
 	for !w.ready {
 		if !w.Wait(t, dc, 250*time.Millisecond) {
 			return
