@@ -1,7 +1,6 @@
 package conn_test
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
@@ -82,19 +81,19 @@ func TestDefaultOfNewColumnDoesNotBlockWriters(t *testing.T) {
 	}
 }
 
-// With fast gossip, a job's steps follow each other within the rate limit of announcements. If one of
-// those were dropped, the other node would keep its lease until the job asks again, after three seconds.
+// The second change comes after the other node has acted on the announcement of the first, but within the
+// rate limit. If its announcement were dropped, that node would keep its lease until the next, three seconds later.
 func TestRateLimitDropsNoAnnouncement(t *testing.T) {
-	w := sqltest.With(t, 2, map[string]int64{"sql.online": 1, "gossip.pace": int64(20 * time.Millisecond)})
+	w := sqltest.With(t, 2, map[string]int64{"sql.online": 1, "gossip.pace": int64(20 * time.Millisecond), "gossip.interval": int64(200 * time.Millisecond)})
 	s, other := openSession(t, w, 0), openSession(t, w, 1)
 	s.run("CREATE TABLE t (k INT PRIMARY KEY, v INT)")
-	for i := range 2 {
-		other.holdLease()
-		other.run("COMMIT")
-		start := w.Sim.Now()
-		s.run(fmt.Sprintf("CREATE INDEX i%d ON t (v)", i))
-		if took := w.Sim.Now().Sub(start); took >= 3*time.Second {
-			t.Errorf("CREATE INDEX took %v, want less than 3s", took)
-		}
+	other.holdLease()
+	other.run("COMMIT")
+	s.run("CREATE TABLE u (k INT PRIMARY KEY)")
+	w.Sleep(220 * time.Millisecond) // announcements travel with the idle exchanges of gossip
+	start := w.Sim.Now()
+	s.run("ALTER TABLE t RENAME COLUMN v TO w")
+	if took := w.Sim.Now().Sub(start); took > time.Second {
+		t.Errorf("the second change took %v, want at most 1s", took)
 	}
 }
