@@ -116,7 +116,7 @@ func (p *Program) WithBreakpoints(module []byte, selected []bool) (*Program, err
 	if err != nil {
 		return nil, err
 	}
-	e, err := p.translate(code, p.image)
+	e, err := (*p.translate)(code, p.image)
 	if err != nil {
 		return nil, err
 	}

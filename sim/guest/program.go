@@ -6,7 +6,8 @@ type Program struct {
 	image       *image         // of the memory at the start; nil: the module has it
 	frames      *programFrames // nil without an image
 	sharesImage bool           // another program closes the image
-	translate   func(code []byte, start *image) (engine, error)
+	// translate is a pointer, so that Program stays comparable.
+	translate *func(code []byte, start *image) (engine, error)
 }
 
 // engine runs a module as machine code. A guest does the same in every engine, call for call.
@@ -35,7 +36,7 @@ func CompilePortable(module []byte, cache string) (*Program, error) {
 }
 
 func compile(module []byte, translate func(code []byte, start *image) (engine, error)) (*Program, error) {
-	p := &Program{translate: translate}
+	p := &Program{translate: &translate}
 	if code, data, err := split(module); err == nil {
 		if p.image, err = newImage(data); err == nil {
 			module = code

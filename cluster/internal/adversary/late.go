@@ -67,7 +67,7 @@ func (c *client) sendBlockedBatch() error {
 func (x *Test) newPut(k keys.Key) kv.Request { return &kv.PutRequest{Key: k, Value: x.newValue()} }
 
 // surroundLateRequest makes moves around a late request that locks keys. By itself such a request mostly
-// repeats what is there. It differs if a read has moved it, and does harm if another transaction meets
+// repeats an existing write. It differs if a read has moved it, and does harm if another transaction meets
 // its lock before the coordinator's next step.
 func (x *Test) surroundLateRequest(t env.Task, ba *kv.BatchRequest, deliver func()) {
 	at := target{rangeID: ba.RangeID, batch: ba}
