@@ -97,7 +97,10 @@ func (d *declarations) decl(decl ast.Decl) {
 			}
 			// The simulator reaches the probes of forced paths and of messages, so the same goes for them.
 			if c, ok := d.p.Info.Uses[n].(*types.Const); ok && isEnv(c.Type(), "Probe") {
-				if name := constant.StringVal(c.Val()); strings.HasPrefix(name, env.BuggifyPrefix) || strings.HasPrefix(name, env.MessagePrefix) {
+				name := constant.StringVal(c.Val())
+				// The rule above makes another package list the paths that it exports.
+				isOwnPath := strings.HasPrefix(name, env.BuggifyPrefix) && c.Pkg() == d.p.Types
+				if isOwnPath || strings.HasPrefix(name, env.MessagePrefix) {
 					d.use(&d.probes, name, n)
 				}
 			}
