@@ -132,6 +132,7 @@ func playBack(t *testing.T, name, recording string) *Scenario {
 func TestRecordingPlaysWithAnotherSeed(t *testing.T) {
 	s := loadShort(t, "serial-replay")
 	s.Faults.Plan, s.Checks.Liveness = []string{}, 20*Duration(time.Second)
+	s.Workload.Replay.Changers = 1 // a race between two changes may end differently, which stops a playback
 	first, _ := runFromText(t, s, 1, "")
 	narrowed := s.Spec()
 	if !(reporter{first}).NarrowWorkload(narrowed, time.Duration(first.History.Ops[40].Call), time.Second) {
