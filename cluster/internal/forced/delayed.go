@@ -21,7 +21,7 @@ const (
 	maxResponseDelay = 50 * time.Millisecond
 )
 
-// delayedRequest is an attempt whose sender no longer waits for the response. It arrives once at each
+// delayedRequest is an attempt whose response the sender ignores. It arrives once at each
 // of its moments.
 type delayedRequest struct {
 	// encoded is the batch. The node that sees a moment sends it, and must share no memory with others.
@@ -59,8 +59,8 @@ func (s *sender) delay(to kv.NodeID, ba *kv.BatchRequest, timeout, fallback time
 	n.delayed = append(n.delayed, d)
 }
 
-// take returns the requests that wait for one of the moments that passed returns for them. They no
-// longer wait for those moments.
+// take returns the requests that wait for one of the moments that passed returns for them. It
+// removes those moments from them.
 func (n *Network) take(wall int64, passed func(*delayedRequest) moments) (due []*delayedRequest) {
 	n.delayed = slices.DeleteFunc(n.delayed, func(d *delayedRequest) bool { return d.moments == 0 || d.expires < wall })
 	for _, d := range n.delayed {
