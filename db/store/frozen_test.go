@@ -6,7 +6,6 @@ import (
 
 	"simulacrum/db/codec"
 	"simulacrum/db/concurrency"
-	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
@@ -86,19 +85,10 @@ func TestRequestWaitsForMerge(t *testing.T) {
 	}
 }
 
-// servedCounter counts the reads that a later lease has to respect.
-type servedCounter struct {
-	replica.Observer
-	reads int
-}
-
-func (c *servedCounter) Served(*replica.Replica, keys.Span, hlc.Timestamp, int64) { c.reads++ }
-
 // The refresh comes after the summary of reads, and may be above it.
 func TestRefreshOfMergeIsNotReportedAsRead(t *testing.T) {
 	r := newRules(t, 1, nil)
-	served := &servedCounter{Observer: r.at.store.rcfg.Observer}
-	r.at.store.rcfg.Observer = served
+	served := r.recordServed()
 	right := r.at.store.Replica(1)
 	txn := r.begin(r.now())
 	txn.Key = keys.RangeDescriptorKey(right.Desc().StartKey)
@@ -107,5 +97,5 @@ func TestRefreshOfMergeIsNotReportedAsRead(t *testing.T) {
 	r.ok(txn, refresh)
 	r.ok(nil, &kv.SubsumeRequest{Right: *right.Desc(), Txn: txn.TxnMeta})
 	r.ok(txn, refresh)
-	r.want("reported reads", served.reads, 1)
+	r.want("reported reads", len(served.timestamps), 1)
 }
