@@ -2,7 +2,6 @@ package nemesis
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"simulacrum/sim/env"
@@ -36,43 +35,6 @@ func (g *swarm) precise() {
 	if paths := withPrefix(g.Probes, env.BuggifyPrefix); len(paths) > 0 && !g.one(3) {
 		g.forcePaths(paths)
 	}
-}
-
-// drawPaths draws the paths that a run forces. Most runs get a few. Some get half of all, because a
-// bug may need two or three particular paths, and because each path is otherwise forced in few runs.
-func (g *swarm) drawPaths(paths []string) (drawn []string) {
-	if g.one(4) {
-		return slices.DeleteFunc(slices.Clone(paths), func(string) bool { return g.one(2) })
-	}
-	for range 1 + g.IntN(6) {
-		drawn = append(drawn, pick(g.Rand, paths))
-	}
-	return drawn
-}
-
-// force forces a path for the whole window. A probe that has the path in its name can be reached only
-// then, so it often gets a crash or a power loss of its own.
-func (g *swarm) force(path string) {
-	if !g.allow(g.wholeWindow(path)) {
-		return
-	}
-	for _, p := range g.probesOf(path) {
-		if !g.one(4) {
-			f := Fault{At: Trigger{Probe: p, Node: Any, Nth: 1 + g.Int64N(64)}, Kind: pick(g.Rand, []Kind{Crash, PowerLoss}), Who: [][]string{{Any}}, For: g.short()}
-			g.recur(&f)
-			g.allow(f)
-		}
-	}
-}
-
-// wholeWindow returns the fault that forces a path on all nodes for the whole window.
-func (g *swarm) wholeWindow(path string) Fault {
-	return Fault{At: Trigger{T: g.From}, Kind: Buggify, Who: [][]string{{"all"}}, For: g.To - g.From, Times: 1, Path: path}
-}
-
-// probesOf returns the probes that have a path in their name.
-func (g *swarm) probesOf(path string) []env.Probe {
-	return slices.DeleteFunc(slices.Clone(g.Probes), func(p env.Probe) bool { return !strings.Contains(string(p), " "+path+" ") })
 }
 
 // wildcard draws a trigger at one of the probes or waits that are reached after a time.

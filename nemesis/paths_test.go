@@ -39,3 +39,38 @@ func TestSeedsLeaveWorkHalfDone(t *testing.T) {
 		t.Errorf("%d seeds separate batches without the family power", n)
 	}
 }
+
+func TestFrequentPathsAreInAThirdOfPlans(t *testing.T) {
+	const seeds = 90
+	count := func(b Bounds) (plans int) {
+		for seed := range uint64(seeds) {
+			plan := Swarm(rand.New(rand.NewPCG(seed, 0)), b)
+			if slices.ContainsFunc(plan.Faults, func(f Fault) bool { return f.Path == "shortcut" && f.Rate > 0 }) {
+				plans++
+			}
+		}
+		return plans
+	}
+	b := hookBounds()
+	b.FrequentPaths = []env.Probe{env.BuggifyPrefix + "shortcut"}
+	if n := count(b); n < seeds/5 || n > seeds/2 {
+		t.Errorf("%d of %d plans force the path at a steady rate", n, seeds)
+	}
+	b.Hooks, b.Probes = false, nil // as in benchmarks
+	if n := count(b); n > 0 {
+		t.Errorf("%d plans without probes force the path", n)
+	}
+}
+
+func TestRebootSetsClockBackPastLeases(t *testing.T) {
+	b := hookBounds()
+	b.BeyondMaxOffset = true
+	for seed := range uint64(20) {
+		g := newSwarm(rand.New(rand.NewPCG(seed, 0)), b)
+		g.reboots([]Family{Clock})
+		if slices.ContainsFunc(g.plan.Faults, func(f Fault) bool { return f.By < -2*b.Lease }) {
+			return
+		}
+	}
+	t.Error("no clock is set back by two lease durations")
+}
