@@ -19,7 +19,8 @@ import (
 	"simulacrum/workloads"
 )
 
-var testProbes = []env.Probe{"append written, before sync", "lease applied", "sql: step of a schema change, before its commit", "storage: batch written, before sync"}
+var testProbes = []env.Probe{"append written, before sync", "lease applied", "sql: step of a schema change, before its commit", "storage: batch written, before sync",
+	env.BuggifyPrefix + "future-write"}
 
 // knobsOfTests are some whose values matter here, those that any scenario sets, and forty
 // of no meaning. Nothing assigns to it.
@@ -105,11 +106,11 @@ func TestResolve(t *testing.T) {
 			var available int64
 			seeds := soak.Size(4, 60)
 			for seed := range uint64(seeds) {
-				r, err := s.Resolve(seed, testKnobs(), probesFor(s.Name))
+				r, err := s.Resolve(seed, testKnobs(), testProbes)
 				if err != nil {
 					t.Fatal(err)
 				}
-				again, _ := s.Resolve(seed, testKnobs(), probesFor(s.Name))
+				again, _ := s.Resolve(seed, testKnobs(), testProbes)
 				if !reflect.DeepEqual(r, again) {
 					t.Fatalf("seed %d resolves to two runs", seed)
 				}
@@ -160,7 +161,7 @@ func check(t *testing.T, r *Resolved) {
 	if err != nil {
 		t.Fatalf("%v in\n%s", err, pinned)
 	}
-	again, err := back.Resolve(r.Seed, testKnobs(), probesFor(s.Name))
+	again, err := back.Resolve(r.Seed, testKnobs(), testProbes)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -243,12 +244,4 @@ func FuzzParse(f *testing.F) {
 			t.Fatalf("%v\n%s\n%+v\n%+v", err, s, s, back)
 		}
 	})
-}
-
-// probesFor returns testProbes, and the path that the written plan of a scenario names.
-func probesFor(scenario string) []env.Probe {
-	if scenario != "schema-steps" {
-		return testProbes
-	}
-	return append([]env.Probe{env.BuggifyPrefix + "future-write"}, testProbes...)
 }

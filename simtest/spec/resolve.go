@@ -111,7 +111,7 @@ func (s *Scenario) Model(base network.Config) nemesis.Model {
 
 // DrawPlan adds the faults that the seed draws to the scenario's own. The system supplies Model,
 // Lease, Election, Probes and RaceEvents of the bounds, and [faults] the rest. Races are drawn last,
-// outside of the budget for availability.
+// outside of the budget for availability. The plan is sorted, as it is when a stored scenario is read.
 func (r *Resolved) DrawPlan(b nemesis.Bounds) {
 	r.Plan = nemesis.Swarm(r.Stream(r.salt+"faults"), r.CompleteBounds(b))
 	if f := r.Scenario.Faults; f.Races > 0 && len(b.RaceEvents) > 0 {
@@ -121,6 +121,7 @@ func (r *Resolved) DrawPlan(b nemesis.Bounds) {
 			draw = nemesis.DrawStorm
 		}
 		r.Plan.Faults = append(r.Plan.Faults, draw(r.Stream(r.salt+"races"), f.Races, b)...)
+		r.Plan.Sort()
 	}
 }
 
