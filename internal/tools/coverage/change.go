@@ -117,8 +117,14 @@ func (c *command) reportChange() (int, error) {
 		if err != nil {
 			return 0, err
 		}
+		catches, err := table.ReadCatches(c.Root)
+		if err != nil {
+			return 0, err
+		}
 		places := t.Places(ch.edits)
-		chosen = t.Choose(places)
+		for _, share := range t.Choose(places, catches, table.MaxEqualShares) {
+			chosen = append(chosen, share.Scenario)
+		}
 		c.printPlaces(t, places, chosen)
 		fmt.Fprintf(c.stdout, "%s\nscenarios to sweep: %s\n", describeSample(t), cmp.Or(strings.Join(chosen, ","), "none"))
 	} else {

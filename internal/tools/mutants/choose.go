@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"slices"
+	"time"
 
 	"simulacrum/internal/tools/coverage/table"
 	"simulacrum/internal/tools/patch"
@@ -50,12 +52,39 @@ func (c Config) openCoverage() (*table.Table, error) {
 	return table.Open(table.Config{Root: c.Root, Jobs: max(c.Jobs, 1), Log: c.Log})
 }
 
-// scenarios returns the scenarios to sweep for a mutant: those of its header, then the table's.
-func (l *Lab) scenarios(m Mutant, runs *Runs) ([]string, error) {
+// weights holds the shares of a budget by scenario. A scenario without an entry has the weight 1.
+type weights map[string]float64
+
+// charge returns what a run's processor time counts when the scenarios take turns.
+func (w weights) charge(scenario string, cpu time.Duration) time.Duration {
+	return time.Duration(float64(cpu) / cmp.Or(w[scenario], 1))
+}
+
+// scenarios returns the scenarios to sweep for a mutant: those of its header, then the table's with
+// their weights.
+func (l *Lab) scenarios(m Mutant, runs *Runs) ([]string, weights, error) {
 	names, err := runs.Scenarios(slices.Clone(m.Scenarios))
 	if err != nil || !m.byCoverage {
-		return names, err
+		return names, nil, err
 	}
+	shares, err := l.sharesByCoverage(m)
+	if err != nil {
+		return nil, nil, err
+	}
+	w := weights{}
+	for _, share := range shares {
+		if !slices.Contains(names, share.Scenario) {
+			names = append(names, share.Scenario)
+			w[share.Scenario] = share.Weight
+		}
+	}
+	if len(names) == 0 { // no row executes the package, but another seed of any scenario might
+		names, err = runs.Scenarios([]string{"all"})
+	}
+	return names, w, err
+}
+
+func (l *Lab) sharesByCoverage(m Mutant) ([]table.Share, error) {
 	edits, err := patch.Edits(m.Files, l.Root)
 	if err != nil {
 		return nil, err
@@ -64,13 +93,19 @@ func (l *Lab) scenarios(m Mutant, runs *Runs) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range coverage.Choose(coverage.Places(edits)) {
-		if !slices.Contains(names, name) {
-			names = append(names, name)
-		}
+	catches, err := table.ReadCatches(l.Root)
+	if err != nil {
+		return nil, err
 	}
-	if len(names) == 0 { // no row executes the package, but another seed of any scenario might
-		return runs.Scenarios([]string{"all"})
+	limit := table.MaxWeightedShares
+	if l.Budget == 0 { // each scenario then runs all seeds
+		limit = table.MaxEqualShares
 	}
-	return names, nil
+	return coverage.Choose(coverage.Places(edits), slices.DeleteFunc(catches, m.mustIgnore), limit), nil
+}
+
+// mustIgnore reports whether a recorded catch would give the answer away. A mutant is measured as if
+// it were new, and so is the whole second half of the past bugs.
+func (m Mutant) mustIgnore(c table.Catch) bool {
+	return c.Mutant == m.ID || c.PastBug && m.half() == secondHalf && halfOf(c.Mutant) == secondHalf
 }

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"simulacrum/internal/soak"
 	"simulacrum/internal/tools/coverage/table"
@@ -37,5 +38,42 @@ func TestScenariosFromCoverage(t *testing.T) {
 	code = run([]string{"-contributions", "-C", l.module, "-dir", l.dir}, &report, &report)
 	if code != 0 || !regexp.MustCompile(`reads +2 +\S+ +1 +0 +0\nwrites +2 +\S+ +2 +A +0\n`).MatchString(report.String()) {
 		t.Errorf("-contributions: exit code %d\n%s", code, &report)
+	}
+}
+
+func TestBudgetFollowsWeights(t *testing.T) {
+	// Only these runs are stored, and without a command any other is an error.
+	runs := &Runs{kept: map[Trial]Outcome{}, scratch: t.TempDir(), timeout: time.Minute}
+	for scenario, seeds := range map[string]uint64{"strong": 8, "weak": 2} {
+		for seed := range seeds {
+			trial := Trial{scenario, seed}
+			runs.kept[trial] = Outcome{Trial: trial, CPU: time.Second}
+		}
+	}
+	b, err := SweepBlock(runs, []string{"strong", "weak"}, weights{"weak": 0.25}, 0, 100, 1, 10*time.Second, nil)
+	if err != nil || b.Tried != 10 {
+		t.Errorf("%d runs, %v", b.Tried, err)
+	}
+}
+
+func TestChoiceDoesNotSeeTheAnswer(t *testing.T) {
+	ids := map[string][]string{}
+	for _, id := range strings.Fields("a b c d e f g h") {
+		ids[halfOf(id)] = append(ids[halfOf(id)], id)
+	}
+	first, second := ids[firstHalf], ids[secondHalf]
+	for _, c := range []struct {
+		measured, caught string
+		ignored          bool
+	}{
+		{first[0], first[0], true},
+		{first[0], first[1], false},
+		{second[0], first[0], false},
+		{second[0], second[1], true},
+	} {
+		m := Mutant{ID: c.measured, Harms: harmsClients}
+		if got := m.mustIgnore(table.Catch{Mutant: c.caught, PastBug: true}); got != c.ignored {
+			t.Errorf("%+v: got %t", c, got)
+		}
 	}
 }

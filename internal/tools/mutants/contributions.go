@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"strings"
 	"text/tabwriter"
+
+	"simulacrum/internal/tools/coverage/table"
 )
 
 // catches holds the IDs of mutants by scenario.
@@ -23,20 +23,14 @@ func (c catches) read(dir string) error {
 	if err != nil {
 		return err
 	}
-	text, err := os.ReadFile(filepath.Join(dir, "README.md"))
+	recorded, err := table.RecordedScenarios(dir)
 	if err != nil {
 		return err
 	}
-	recorded := map[string]string{}
-	for row := range strings.Lines(string(text)) {
-		if cells := strings.Split(row, "|"); len(cells) > 2 {
-			recorded[rowID(row)] = strings.TrimSpace(cells[len(cells)-2])
-		}
-	}
 	for _, m := range mutants {
-		switch names := fields(cmp.Or(recorded[m.ID], "?")); {
-		case len(names) != 1 || m.Control:
-		case names[0] == "?" || names[0] == "-":
+		switch names := recorded[m.ID]; {
+		case len(names) > 1 || m.Control:
+		case len(names) == 0:
 			// A past bug that short sweeps miss names the scenario in which a long one found it.
 			for _, name := range m.Scenarios {
 				c.possible[name] = append(c.possible[name], m.ID)

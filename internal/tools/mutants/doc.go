@@ -52,10 +52,13 @@
 //
 // # Scenarios and tables
 //
-// For a patch of db, the coverage table (internal/tools/coverage/table) chooses up to about five scenarios that
-// execute its lines. The first use measures that table, which takes some minutes. The scenarios of
-// the header are swept too, so that a known catch does not depend on the table's sample; -choose
-// coverage or -choose patch uses only one of the two sources. All get equal shares of -budget.
+// For a patch of db, the coverage table (internal/tools/coverage/table) chooses scenarios that execute
+// its lines. The first use measures that table, which takes some minutes. It prefers the scenarios that
+// have caught other mutants nearby, according to the README.md in the folders patches and bugs. The
+// more promising a scenario is, the more of -budget it gets.
+//
+// The scenarios of the header are swept too, each as long as the table's best, so that a known catch does
+// not depend on the table's sample. -choose coverage or -choose patch uses only one of the two sources.
 // Other patches, and -explain, -search and -from, use the header alone. The patches in
 // the folder upgrades fail only beside an older build, and need -from.
 //

@@ -42,14 +42,21 @@ func (h harm) tableHead() string {
 	return "| " + subject + " | rule removed | noticed by | runs | scenario |"
 }
 
-// half returns "first-half" or "second-half" for a bug that harms clients, and otherwise "". It
-// depends only on the ID, so a new bug moves no other.
+// The halves of the bugs that harm clients, as -only names them.
+const firstHalf, secondHalf = "first-half", "second-half"
+
+// half returns the half of a bug that harms clients, and "" for any other mutant.
 func (m Mutant) half() string {
-	switch {
-	case m.Harms != harmsClients:
+	if m.Harms != harmsClients {
 		return ""
-	case sha256.Sum256([]byte(m.ID))[0]%2 == 0:
-		return "first-half"
 	}
-	return "second-half"
+	return halfOf(m.ID)
+}
+
+// halfOf depends only on the ID, so a new bug moves no other.
+func halfOf(id string) string {
+	if sha256.Sum256([]byte(id))[0]%2 == 0 {
+		return firstHalf
+	}
+	return secondHalf
 }

@@ -212,10 +212,10 @@ func (l *recheckLab) storeFailure(m Mutant, bin Binary, s *recheckScore, dir str
 		if err != nil {
 			return "", err
 		}
-		scenarios, err := l.scenarios(m, runs)
+		scenarios, shares, err := l.scenarios(m, runs)
 		if err == nil {
 			s.Sweep, err = sweepUntilRare(scenarios, func(scenarios []string) (Block, error) {
-				return SweepBlock(runs, scenarios, 1, l.Seeds, l.Jobs, l.Budget, l.counts(false))
+				return SweepBlock(runs, scenarios, shares, 1, l.Seeds, l.Jobs, l.Budget, l.counts(false))
 			})
 		}
 		if err = cmp.Or(err, runs.Close()); err != nil {

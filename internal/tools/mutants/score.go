@@ -184,7 +184,8 @@ func (l *Lab) sweep(s *Score, dir string, replace map[string]string) error {
 		return err
 	}
 	defer runs.Close()
-	s.Swept, err = l.scenarios(s.Mutant, runs)
+	var shares weights
+	s.Swept, shares, err = l.scenarios(s.Mutant, runs)
 	if err != nil {
 		return err
 	}
@@ -194,7 +195,7 @@ func (l *Lab) sweep(s *Score, dir string, replace map[string]string) error {
 		counts = l.killsGenerated
 	}
 	for i := range l.Blocks {
-		b, err := SweepBlock(runs, s.Swept, uint64(1+i*l.Seeds), l.Seeds, l.Jobs, l.Budget, counts)
+		b, err := SweepBlock(runs, s.Swept, shares, uint64(1+i*l.Seeds), l.Seeds, l.Jobs, l.Budget, counts)
 		if err != nil {
 			return err
 		}

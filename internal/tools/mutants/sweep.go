@@ -24,9 +24,9 @@ type confirm func(Outcome) (bool, error)
 
 // SweepBlock runs the seeds start to start+n-1 of every scenario on jobs workers, until a catch
 // counts. Without a budget it goes seed by seed, so the catch does not depend on the number of
-// workers. With one, the scenarios share that much processor time equally.
-func SweepBlock(r *Runs, scenarios []string, start uint64, n, jobs int, budget time.Duration, counts confirm) (Block, error) {
-	s := &sweep{runs: r, scenarios: scenarios, start: start, stop: n * len(scenarios), budget: budget, counts: counts,
+// workers. With one, the scenarios share that much processor time by their weights.
+func SweepBlock(r *Runs, scenarios []string, w weights, start uint64, n, jobs int, budget time.Duration, counts confirm) (Block, error) {
+	s := &sweep{runs: r, scenarios: scenarios, weights: w, start: start, stop: n * len(scenarios), budget: budget, counts: counts,
 		outcomes: map[int]Outcome{}, doubtful: map[int]bool{}}
 	if budget > 0 {
 		s.shares = fairshare.New(len(scenarios), s.stop, func(scenario, turn int) bool { return turn%len(scenarios) == scenario })
@@ -50,6 +50,7 @@ func SweepBlock(r *Runs, scenarios []string, start uint64, n, jobs int, budget t
 type sweep struct {
 	runs      *Runs
 	scenarios []string
+	weights   weights
 	start     uint64 // the first seed
 	counts    confirm
 	budget    time.Duration
@@ -98,7 +99,7 @@ func (s *sweep) work() {
 		s.outcomes[i] = o
 		s.spent += o.CPU
 		if s.shares != nil {
-			s.shares.Done(slices.Index(s.scenarios, t.Scenario), o.CPU)
+			s.shares.Done(slices.Index(s.scenarios, t.Scenario), s.weights.charge(t.Scenario, o.CPU))
 		}
 		s.doubtful[i] = o.Caught() && !counts
 		if counts && i < s.stop {

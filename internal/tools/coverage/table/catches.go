@@ -1,0 +1,94 @@
+package table
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// The folders of the database's mutants, relative to the module's root.
+const (
+	rulesFolder    = "internal/tools/mutants/patches"
+	pastBugsFolder = "internal/tools/mutants/bugs"
+)
+
+// Catch records that a sweep of a scenario has caught a mutant.
+type Catch struct {
+	Mutant, Scenario string
+	File             string // the first file of the database that the mutant changes
+	PastBug          bool
+}
+
+var (
+	patchID   = regexp.MustCompile(`(?m)^id: *(\S+)`)
+	patchFile = regexp.MustCompile(`(?m)^\+\+\+ b/(db/\S+)`)
+)
+
+// ReadCatches returns the catches that the tables of a module's mutants record.
+func ReadCatches(root string) (catches []Catch, err error) {
+	for _, folder := range []string{rulesFolder, pastBugsFolder} {
+		dir := filepath.Join(root, folder)
+		recorded, err := RecordedScenarios(dir)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		names, err := fs.Glob(os.DirFS(dir), "*.patch")
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range names {
+			text, err := os.ReadFile(filepath.Join(dir, name))
+			if err != nil {
+				return nil, err
+			}
+			id, file := patchID.FindSubmatch(text), patchFile.FindSubmatch(text)
+			if id == nil || file == nil {
+				continue
+			}
+			for _, scenario := range recorded[string(id[1])] {
+				catches = append(catches, Catch{string(id[1]), scenario, string(file[1]), folder == pastBugsFolder})
+			}
+		}
+	}
+	return catches, nil
+}
+
+// RecordedScenarios returns the scenarios that have caught each mutant, according to the last column
+// of the tables in a folder's README.md.
+func RecordedScenarios(dir string) (map[string][]string, error) {
+	text, err := os.ReadFile(filepath.Join(dir, "README.md"))
+	recorded := map[string][]string{}
+	for row := range strings.Lines(string(text)) {
+		cells := strings.Split(row, "|")
+		if len(cells) < 3 {
+			continue
+		}
+		if last := strings.TrimSpace(cells[len(cells)-2]); last != "-" && last != "?" {
+			recorded[strings.TrimSpace(cells[1])] = strings.Split(last, ", ")
+		}
+	}
+	return recorded, err
+}
+
+// creditNear returns, by scenario, how much its catches recommend it for a file. The numbers were
+// fitted by predicting each recorded catch from the others.
+func creditNear(file string, catches []Catch) map[string]float64 {
+	credit := map[string]float64{}
+	for _, c := range catches {
+		switch {
+		case c.File == file:
+			credit[c.Scenario] += 6
+		case path.Dir(c.File) == path.Dir(file):
+			credit[c.Scenario] += 3
+		default:
+			credit[c.Scenario] += 0.3
+		}
+	}
+	return credit
+}
