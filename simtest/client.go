@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/world"
@@ -17,7 +18,8 @@ type Client struct {
 	run   *harness.Run
 	start time.Duration
 
-	purpose history.Purpose // of the operations that it begins
+	purpose    history.Purpose // of the operations that it begins
+	requiredBy sim.Time        // see TimeLeft
 }
 
 // Unwrap is the environment without what a client adds to it.
@@ -31,6 +33,11 @@ func (c *Client) Start() time.Duration { return c.start }
 
 // Done reports that the run is about to end: the client returns.
 func (c *Client) Done() bool { return c.run.Stopped }
+
+// TimeLeft returns what remains of the liveness bound while the operator performs an operation with
+// MustSucceed at the end of the run, and otherwise 0. Operation.Do should wait at least this long for
+// a response, or a slow operation fails although it would meet the bound.
+func (c *Client) TimeLeft() time.Duration { return max(0, time.Duration(c.requiredBy-c.run.Sim.Now())) }
 
 // Begin records the start of a request to a node: one action, or several that must be atomic. The
 // caller stores what it read in op.Actions[i].Result, and then calls OK, Failed or Unknown. If the

@@ -243,6 +243,13 @@ func (p *operatorProcess) retry(t env.Task, try func() error) error {
 	}
 }
 
+// retryRequired is retry for an operation that must succeed. Client.TimeLeft reports the bound meanwhile.
+func (p *operatorProcess) retryRequired(t env.Task, try func() error) error {
+	p.client.requiredBy = p.run.Sim.Now().Add(p.run.Liveness)
+	defer func() { p.client.requiredBy = 0 }()
+	return p.retry(t, try)
+}
+
 // runFinal runs final checks in a task of the operator, and returns when they have ended.
 func (p *operatorProcess) runFinal(checks func(env.Task)) {
 	if p.client == nil {
@@ -317,14 +324,14 @@ func (p *operatorProcess) performRequired(t env.Task) (performed bool) {
 				performed = true
 				return p.attempt(t, op, node)
 			}
-			err := p.retry(t, try)
+			err := p.retryRequired(t, try)
 			// A fault can delay the announcement of a leader until after that of its successor. The
 			// first transfer may thus go to the real leader, which must hand the leadership over first.
 			mayLead := op.declaration().Kind() == nemesis.LeaderTransfer && len(p.succeeded[op.Name]) == earlierSuccesses
 			if err != nil && mayLead && j+1 < len(nodes) {
 				handoverErr := p.attempt(t, op, nodes[j+1])
 				if handoverErr == nil {
-					err = p.retry(t, try)
+					err = p.retryRequired(t, try)
 				}
 			}
 			if err != nil {

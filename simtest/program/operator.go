@@ -111,10 +111,12 @@ type exchange struct {
 	client    *simtest.Client
 	node, via string
 	values    map[string]string // of the placeholders
+	timeout   time.Duration     // of each query
 }
 
 func (c *operatorSection) exchange(t env.Task, client *simtest.Client, node, via string) *exchange {
-	return &exchange{operatorSection: c, task: t, client: client, node: node, via: via, values: map[string]string{
+	timeout := cmp.Or(time.Duration(c.Operator.Timeout), defaultOperatorTimeout)
+	return &exchange{operatorSection: c, task: t, client: client, node: node, via: via, timeout: timeout, values: map[string]string{
 		"node": node, "via": via, "address": hosts(client).Address(node).String(), "number": strconv.Itoa(numberOf(client, c.Operator.Program, node)),
 	}}
 }
@@ -142,7 +144,7 @@ func (x *exchange) send(q query) (body string, err error) {
 	if q.Call != "" {
 		host, port, protocol = world.OperatorName, k.Listen, "http"
 	}
-	conns := NewConns(x.task, x.client, cmp.Or(time.Duration(k.Timeout), defaultOperatorTimeout))
+	conns := NewConns(x.task, x.client, x.timeout)
 	defer conns.closeIdle()
 	request := x.fill(fillLists(x.client, k.Program, x.node, q.Request+q.Call), strings.Clone)
 	status, body, err := conns.send(protocol, host, port, request)
@@ -169,7 +171,8 @@ var errNoMatch = errors.New("match finds nothing in the response")
 
 func noMatch(body string) error { return fmt.Errorf("%w %q", errNoMatch, firstLine(body)) }
 
-// operate makes one attempt at an operation, after the lookups that it uses.
+// operate makes one attempt at an operation, after the lookups that it uses. A final attempt may
+// take all the time by which it is judged.
 func (x *exchange) operate(k operationKeys) error {
 	for _, name := range sortedKeys(x.Lookups) {
 		if !k.query().uses(name) {
@@ -178,6 +181,9 @@ func (x *exchange) operate(k operationKeys) error {
 		if err := x.lookUp(name); err != nil {
 			return fmt.Errorf("lookup of {%s}: %w", name, err)
 		}
+	}
+	if k.MustSucceed {
+		x.timeout = max(x.timeout, x.client.TimeLeft())
 	}
 	body, err := x.expect(k.query())
 	if k.Already != "" && body != "" && regexp.MustCompile(k.Already).MatchString(body) {

@@ -70,6 +70,27 @@ plan = ["at T+1s decommission n3", "at T+2s add-node n4", "at T+2s operate role:
 	}
 }
 
+func TestRequiredOperationGetsTheLivenessBound(t *testing.T) {
+	soak.Slow(t)
+	for takes, want := range map[string]bool{"3s": false, "6s": true} {
+		r := once(t, mustLoad(t, memberProgram+`[client]
+read = "GET /kv/{key}"
+write = "PUT /kv/{key} {value}"
+think = "500ms"
+[operations]
+compact = { request = "POST /sleep/`+takes+`", must-succeed = true }
+[checks]
+liveness = "5s"
+[faults]
+families = []
+`), 1)
+		failed := slices.ContainsFunc(r.Verdicts, func(v run.Verdict) bool { return strings.Contains(v.Summary, "did not succeed") })
+		if failed != want {
+			t.Errorf("an operation of %s: failed is %t, want %t\n%s", takes, failed, want, logOf(t, r, "operator"))
+		}
+	}
+}
+
 func TestOperatorMistakes(t *testing.T) {
 	const operation = "[operations.x]\nrequest = 'POST /x'\n"
 	for text, want := range map[string]string{

@@ -30,8 +30,12 @@ func serveOperator(address string) error {
 		"transfer": transferLeadership, "add": addMember, "promote": promoteMember, "remove": removeMember, "update": updateMember,
 		"compact": compactHistory, "defragment": defragment, "backup": backUp, "state": printState, "read": finalRead,
 	} {
+		limit := 2 * timeout
+		if name == "defragment" {
+			limit = time.Minute // it must succeed, so the simulator decides how long it may take
+		}
 		http.HandleFunc("/"+name, func(w http.ResponseWriter, r *http.Request) {
-			ctx, cancel := context.WithTimeout(r.Context(), 2*timeout)
+			ctx, cancel := context.WithTimeout(r.Context(), limit)
 			defer cancel()
 			c := call{ctx: ctx, out: w, node: connect(r.FormValue("node"), rootUser), peerURL: r.FormValue("peer")}
 			if via := r.FormValue("via"); via != "" {

@@ -7,6 +7,7 @@ import (
 	"log"
 	"net/http"
 	"os"
+	"time"
 )
 
 func main() {
@@ -23,6 +24,10 @@ func main() {
 		}
 		members = ""
 		http.Error(w, "timed out", http.StatusGatewayTimeout)
+	})
+	http.HandleFunc("POST /sleep/{duration}", func(_ http.ResponseWriter, q *http.Request) {
+		d, _ := time.ParseDuration(q.PathValue("duration"))
+		time.Sleep(d)
 	})
 	http.HandleFunc("/", func(_ http.ResponseWriter, q *http.Request) { log.Println(q.Method, q.URL.Path) })
 	log.Fatal(http.ListenAndServe(":8080", nil))
