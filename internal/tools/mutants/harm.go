@@ -42,7 +42,7 @@ func (h harm) tableHead() string {
 	return "| " + subject + " | rule removed | noticed by | runs | scenario |"
 }
 
-// The halves of the bugs that harm clients, as -only names them.
+// The names of halves in -only. They divide the bugs that harm clients, or the mutants of -recheck.
 const firstHalf, secondHalf = "first-half", "second-half"
 
 // half returns the half of a bug that harms clients, and "" for any other mutant.

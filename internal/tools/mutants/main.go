@@ -156,7 +156,7 @@ func measurePatches(c Config, dir, only string, explain bool, stdout io.Writer) 
 		return 0, errors.New("-dir is missing: name a folder of patches, such as -dir internal/tools/mutants/patches")
 	}
 	if c.Recheck {
-		only = strings.NewReplacer("first-half", recheckFirstHalf, "second-half", recheckSecondHalf).Replace(only)
+		only = strings.NewReplacer(firstHalf, recheckFirstHalf, secondHalf, recheckSecondHalf).Replace(only)
 	}
 	var mutants []Mutant
 	all, err := ReadMutants(dir)
