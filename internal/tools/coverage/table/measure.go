@@ -87,25 +87,34 @@ func ParseAll(list []byte) (all []string, err error) {
 	return all, nil
 }
 
-// buildOnce builds the command with counters. It passes no flag, such as -trimpath, that would also
-// change the other packages, so those come from the cache of the user's ordinary builds.
+// counterFlags returns the build flags that add counters to the tracked packages. None of them changes
+// another package, as -trimpath would, so those come from the cache of the user's ordinary builds.
+func (t *tree) counterFlags() []string {
+	// Without counters in the main package, the command writes none at all.
+	packages := []string{Command}
+	for _, dir := range slices.Sorted(maps.Keys(t.data)) {
+		if dir != catalogPackage {
+			packages = append(packages, "./"+dir)
+		}
+	}
+	flags := []string{"-buildvcs=false", "-covermode=count", "-coverpkg=" + strings.Join(packages, ",")}
+	// Debug information takes a seventh of the compiler's time, and the linker drops it.
+	for _, folder := range trackedFolders {
+		flags = append(flags, "-gcflags=./"+folder+"/...=-dwarf=false")
+	}
+	return flags
+}
+
+// buildOnce builds the command with counters, and finds the tool that reads them.
 func (m *meter) buildOnce() error {
 	if m.build != "" {
 		return nil
 	}
 	defer status.Begin("building simulate with coverage counters").End()
-	// Without counters in the main package, the command writes none at all.
-	packages := []string{Command}
-	for _, dir := range slices.Sorted(maps.Keys(m.tree.data)) {
-		if dir != catalogPackage {
-			packages = append(packages, "./"+dir)
-		}
-	}
 	if err := os.MkdirAll(m.dir, 0o777); err != nil {
 		return err
 	}
-	err := source.BuildCommand(m.Root, Command, Binary(m.dir), "-buildvcs=false", "-covermode=count", "-coverpkg="+strings.Join(packages, ","))
-	if err != nil {
+	if err := source.BuildCommand(m.Root, Command, Binary(m.dir), m.tree.counterFlags()...); err != nil {
 		return err
 	}
 	// Counters of other source would be cached under the wrong digests.
