@@ -62,7 +62,7 @@ type Context struct {
 	noWait        bool            // locks and writes fail instead of waiting; see rowLoop.runBatch
 	probeArbiters bool            // see newLockRows
 	inWith        int             // how many WITH queries are being computed
-	writtenInWith map[rowKey]bool // see lockRows.writtenByStatement
+	writtenInWith map[rowKey]bool // see changedInWith
 
 	virtualScans map[*plan.VirtualScan]*virtualScan // the operator that was built last for each node
 
@@ -129,6 +129,9 @@ type Budget struct {
 	used  int64
 	most  int64
 }
+
+// Used returns the amount that is held now. It is 0 after a statement, even a failed one.
+func (b *Budget) Used() int64 { return b.used }
 
 // Most is the largest amount that was held at once.
 func (b *Budget) Most() int64 { return b.most }

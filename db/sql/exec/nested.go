@@ -96,14 +96,30 @@ func (c *Context) checkUnmodified(m *plan.Mutate, old []types.Datum) error {
 		WithHint("Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.")
 }
 
+// changedInWith reports whether an UPDATE or a DELETE must skip a row, because a WITH query of the
+// statement has changed it. As in PostgreSQL, a statement changes a row only once. A second change
+// would start from stale values and corrupt secondary indexes. Upserts read the latest values.
+func (c *Context) changedInWith(m *plan.Mutate, old []types.Datum) (bool, error) {
+	readsSnapshot := m.Op == plan.UpdateOp || m.Op == plan.DeleteOp
+	if c.writtenInWith == nil || !readsSnapshot || m.Delegated {
+		return false, nil
+	}
+	key, err := keyOf(m, old)
+	return c.writtenInWith[key] && !c.modified[key], err // checkUnmodified reports the latter
+}
+
 // noteWrite is called before a row is written. It checks the old row, and records the change for
-// the checks of the enclosing statements.
+// the later writes of this statement and for the checks of the enclosing statements.
 func (c *Context) noteWrite(m *plan.Mutate, before, after []types.Datum) error {
 	if err := c.checkUnmodified(m, before); err != nil {
 		return err
 	}
-	if m.RowLocks && c.inWith > 0 && before != nil {
-		key, err := keyOf(m, before)
+	replaced := before
+	if m.Blind { // it has not read the row that it may replace
+		replaced = after
+	}
+	if c.inWith > 0 && replaced != nil {
+		key, err := keyOf(m, replaced)
 		if err != nil {
 			return err
 		}

@@ -91,6 +91,9 @@ func (l *rowLoop) runRow(row int) (*types.Batch, error) {
 	}
 	if m.Triggers != nil && (l.canary < 0 || !isNull(l.batch.Cols[l.canary], row)) {
 		if m.Table.Kind == catalog.TableKind {
+			if skip, err := c.changedInWith(m, old); skip || err != nil {
+				return nil, err
+			}
 			if err := c.checkUnmodified(m, old); err != nil {
 				return nil, err
 			}

@@ -1,0 +1,27 @@
+-- A statement changes a row only once. A second change would start from the old values, and leave
+-- wrong entries in the indexes.
+CREATE TABLE t (k int PRIMARY KEY, v int UNIQUE, w int)
+INSERT INTO t VALUES (1, 1, 1), (2, 2, 2), (3, 3, 3), (4, 4, 4)
+WITH a AS (UPDATE t SET v = 10 WHERE k = 1 RETURNING k) UPDATE t SET v = v + 20 WHERE k IN (SELECT k FROM a UNION SELECT 4) RETURNING k
+  => k: 4
+WITH a AS (UPDATE t SET v = 20 WHERE k = 2 RETURNING k), b AS (DELETE FROM t WHERE k IN (SELECT k FROM a) RETURNING k) SELECT count(*) FROM b
+  => count: 0
+WITH a AS (DELETE FROM t WHERE k = 3 RETURNING k), b AS (UPDATE t SET w = 30 WHERE k IN (SELECT k FROM a) RETURNING k) SELECT count(*) FROM b
+  => count: 0
+SELECT * FROM t ORDER BY k
+  => k|v|w: 1|10|1; 2|20|2; 4|24|4
+SELECT v FROM t WHERE v > 0 ORDER BY v
+  => v: 10; 20; 24
+-- The skipped row fires no trigger.
+CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE EXCEPTION 'fired'; END $$
+CREATE TRIGGER refuses BEFORE DELETE ON t FOR EACH ROW EXECUTE FUNCTION refuse()
+WITH a AS (UPDATE t SET w = 0 WHERE k = 2 RETURNING k), b AS (DELETE FROM t WHERE k IN (SELECT k FROM a) RETURNING k) SELECT count(*) FROM b
+  => count: 0
+-- Nor does it move to another partition.
+CREATE TABLE p (k int, side int) PARTITION BY LIST (side)
+CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1)
+CREATE TABLE p2 PARTITION OF p DEFAULT
+INSERT INTO p VALUES (1, 1)
+WITH a AS (UPDATE p SET side = 2 WHERE k = 1 RETURNING k) UPDATE p SET side = 3 WHERE k IN (SELECT k FROM a)
+SELECT * FROM p
+  => k|side: 1|2
