@@ -88,6 +88,24 @@ func (d *divided) close() {
 	}
 }
 
+// fillBoth spills the two inputs of an operator. buffered has the rows that were already read from
+// the right input. After an error it removes all files, because the operator does not own them yet.
+func fillBoth(left, right *divided, leftInput, rightInput Operator, buffered *rows) error {
+	err := right.add(buffered.all(), nil)
+	buffered.clear()
+	if err == nil {
+		err = right.fill(rightInput)
+	}
+	if err == nil {
+		err = left.fill(leftInput)
+	}
+	if err != nil {
+		left.close()
+		right.close()
+	}
+	return err
+}
+
 // empty has no rows.
 type empty struct{}
 

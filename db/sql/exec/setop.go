@@ -134,21 +134,14 @@ func (s *intersect) load() error {
 	return nil
 }
 
-// divide sends both sides to files; mem is what was read of the right one.
+// divide spills both inputs into partitions. mem has the rows that were read from the right one.
 func (s *intersect) divide(mem *rows) error {
 	if s.level >= mostDivided {
 		return errMemory("a set operation", s.c.Budget.Limit)
 	}
 	s.c.probe(probeSpillSetOperation)
 	left, right := newDivided(s.c, s.n.B.Cols, s.at, s.level), newDivided(s.c, s.n.B.Cols, s.at, s.level)
-	if err := right.add(mem.all(), nil); err != nil {
-		return err
-	}
-	mem.clear()
-	if err := right.fill(s.right); err != nil {
-		return err
-	}
-	if err := left.fill(s.left); err != nil {
+	if err := fillBoth(left, right, s.left, s.right, mem); err != nil {
 		return err
 	}
 	s.later = pairs(s.later, left, right, s.level+1, false)
