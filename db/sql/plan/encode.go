@@ -3,6 +3,7 @@ package plan
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"simulacrum/db/codec"
 	"simulacrum/db/sql/catalog"
@@ -289,6 +290,7 @@ func (e *encoder) node(n Node) {
 	}
 }
 
+// scan writes a scan, with its spans unless they are divided among the nodes.
 func (e *encoder) scan(n *Scan) {
 	e.byte(tagScan)
 	e.cols(n.B.Cols)
@@ -305,14 +307,27 @@ func (e *encoder) scan(n *Scan) {
 		return
 	}
 	e.bool(n.Spans != nil)
-	e.count(len(n.Spans))
-	for i := range n.Spans {
-		s := &n.Spans[i]
+	// A span is empty if a placeholder in its bounds is NULL. The receiver would see the constant
+	// NULL instead, which is the lowest value of an index.
+	spans := slices.DeleteFunc(slices.Clone(n.Spans), func(s Span) bool {
+		return slices.ContainsFunc(s.Start, e.isNullArgument) || slices.ContainsFunc(s.End, e.isNullArgument)
+	})
+	e.count(len(spans))
+	for _, s := range spans {
 		e.exprs(s.Start)
 		e.exprs(s.End)
 		e.bool(s.StartOut)
 		e.bool(s.EndOut)
 	}
+}
+
+// isNullArgument reports whether x is a placeholder whose value is NULL.
+func (e *encoder) isNullArgument(x scalar.Expr) bool {
+	p, ok := x.(*scalar.Placeholder)
+	if !ok || p.N < 1 || p.N > len(e.args) {
+		return false
+	}
+	return e.args[p.N-1] == nil
 }
 
 func (e *encoder) join(kind JoinKind, left, right []scalar.Col, on scalar.Expr) {
