@@ -15,10 +15,12 @@ import (
 
 // OpenInMemory returns an empty database that runs the optimizer and the operators of the cluster
 // over tables in memory. region is where its gateway pretends to be, and batchRows is the size of
-// the batches between operators, or 0 for the default.
+// the batches between operators, or 0 for the default. Statements that spill also run with failing
+// temporary files.
 func OpenInMemory(region string, batchRows int) queries.Client {
 	db := memdb.New()
 	db.Config.Settings.Region, db.Sizes.BatchRows = region, int64(batchRows)
+	db.FailTempFiles = true
 	return memoryClient{db}
 }
 
@@ -50,6 +52,10 @@ func (c memoryClient) Exec(sql string) (a queries.Answer, err error) {
 	if n, ok := strings.CutPrefix(sql, "SET spill_bytes = "); ok {
 		c.db.Sizes.SpillBytes, err = strconv.ParseInt(n, 10, 64)
 		return a, err
+	}
+	if mode, ok := strings.CutPrefix(sql, "SET distsql = "); ok {
+		c.db.Distribute = mode == "always"
+		return a, nil
 	}
 	if strings.HasPrefix(sql, "SET database = ") { // there is only one
 		return a, nil

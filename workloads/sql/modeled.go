@@ -20,7 +20,7 @@ func newQueryModel() job {
 		}
 		return queries.Modeled{Seed: g.Generator.Seed, Database: "model", Regions: g.Generator.Regions, Steps: 50, Rules: g.Rules, Spaces: spaces, OnStart: g.OnStart}.Run(db)
 	}
-	return inMemory(40, run, func(c *driver.Client, _ memoryDatabases, g *queries.Generated) {
+	return inMemory(37, run, func(c *driver.Client, _ memoryDatabases, g *queries.Generated) {
 		if spaces = c.Spaces; c.Rand.IntN(5) == 0 {
 			g.Generator.Regions = memoryRegions
 		}

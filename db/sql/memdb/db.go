@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/build/testcat"
 	"simulacrum/db/sql/catalog"
@@ -30,6 +28,10 @@ type DB struct {
 	Config search.Config
 	// Sizes are the thresholds of the operators. Zero fields mean the defaults.
 	Sizes exec.Sizes
+	// Distribute runs queries as a cluster of three nodes does with distsql = always.
+	Distribute bool
+	// FailTempFiles first runs a statement that spills with failing operations on its temporary files.
+	FailTempFiles bool
 
 	store    *store
 	txn      *kv.TxnHandle
@@ -39,6 +41,9 @@ type DB struct {
 	// searched is the last statement that ran with Config.Alternative. Running its other
 	// alternatives needs no further search.
 	searched *query
+	// built has what PREPARE has built with all rules. The first EXECUTE takes it, unless the
+	// catalog may have changed.
+	built map[tree.Statement]*search.Prepared
 }
 
 // query is a statement that is ready to be planned.
@@ -52,6 +57,7 @@ type query struct {
 // New returns an empty database.
 func New() *DB {
 	db := &DB{Cat: testcat.New(), store: &store{}, prepared: map[string]tree.Statement{}, Config: search.Config{Settings: scalar.DefaultSettings()}}
+	db.built = map[tree.Statement]*search.Prepared{}
 	db.txn, _ = kv.NewDB(db.store, 0).WithTxns(db.store).Begin(nil, kv.TxnOptions{}) // store.Begin cannot fail
 	return db
 }
@@ -64,6 +70,8 @@ type Result struct {
 	Count int64 // rows written or returned
 	// Accesses is set if Config.Alternative has selected the plan. See search.Alternatives.Plan.
 	Accesses []search.Access
+	// FailedAttempts counts the executions that DB.FailTempFiles has made fail.
+	FailedAttempts int
 }
 
 // Exec runs the statements of a text and returns the result of the last one.
@@ -115,6 +123,9 @@ func (db *DB) run(s tree.Statement, text string, cfg *search.Config) (*Result, e
 		return &Result{}, nil
 	case *tree.Explain:
 		return db.explain(s, cfg)
+	}
+	clear(db.built)
+	switch s := s.(type) {
 	case *tree.CreateStats:
 		return &Result{}, db.analyze(s)
 	case *tree.AlterTable:
@@ -130,8 +141,12 @@ func (db *DB) define(s *tree.Prepare, cfg *search.Config) error {
 	if len(s.Types) > 0 {
 		return unsupported("PREPARE with a list of types")
 	}
-	if _, err := search.Prepare(cfg, db.Cat, s.Statement, nil); err != nil {
+	built, err := search.Prepare(cfg, db.Cat, s.Statement, nil)
+	if err != nil {
 		return err
+	}
+	if len(cfg.Off) == 0 {
+		db.built[s.Statement] = built
 	}
 	db.prepared[s.Name] = s.Statement
 	return nil
@@ -145,9 +160,12 @@ func (db *DB) prepare(s tree.Statement, cfg *search.Config) (q *query, err error
 			return nil, sqlstate.New(sqlstate.InvalidSQLStatementName, "prepared statement %q does not exist", execute.Name)
 		}
 	}
-	q = &query{}
-	if q.Prepared, err = search.Prepare(cfg, db.Cat, s, nil); err != nil {
-		return nil, err
+	q = &query{Prepared: db.built[s]}
+	delete(db.built, s)
+	if q.Prepared == nil || len(cfg.Off) > 0 {
+		if q.Prepared, err = search.Prepare(cfg, db.Cat, s, nil); err != nil {
+			return nil, err
+		}
 	}
 	if q.Loop() != nil {
 		return nil, sqlstate.New(sqlstate.Internal, "normalization rules undo each other: %s", strings.Join(q.Loop(), ", "))
@@ -201,23 +219,7 @@ func (db *DB) runQuery(q *query, cfg *search.Config) (r *Result, err error) {
 		return nil, err
 	}
 	r.Names = p.Names
-	c := &exec.Context{Txn: db.txn, Budget: &exec.Budget{Limit: 1 << 30}, Sizes: db.Sizes}
-	if db.Sizes.SpillBytes > 0 {
-		c.TempFS = vfs.NewMem()
-	}
-	c.Eval = &scalar.Context{Settings: cfg.Settings, Args: q.args, Session: &session{db: db, c: c}, TxnStart: 1e15, StatementStart: 1e15}
-	before := db.store.sequence()
-	db.store.Step()
-	r.Count, _, err = c.Run(p, exec.RunOptions{Step: db.txn.Step, Out: func(b *types.Batch) error {
-		if !p.Count {
-			r.Rows = appendRows(r.Rows, b)
-		}
-		return nil
-	}})
-	if err != nil {
-		db.store.undo(before)
-	}
-	return r, err
+	return r, execution{db, p, cfg.Settings, q.args}.run(r)
 }
 
 func appendRows(rows [][]types.Datum, b *types.Batch) [][]types.Datum {

@@ -149,6 +149,12 @@ func unsupportedRequest(name string) *kv.Error {
 // Step implements kv.Stepper.
 func (s *store) Step() { s.visible = s.sequence() }
 
+// SaveStep serves kv.TxnHandle.SaveStep.
+func (s *store) SaveStep() (restore func()) {
+	visible := s.visible
+	return func() { s.visible = visible }
+}
+
 // Begin implements kv.TxnStarter.
 func (s *store) Begin(env.Task, kv.TxnOptions) (kv.TxnSender, *kv.Error) { return s, nil }
 

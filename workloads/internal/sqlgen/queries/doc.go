@@ -20,7 +20,9 @@
 //	statements   SHOW, EXPLAIN and volatile statements raise no internal error
 //	alternatives every candidate plan of every memo group gives the same result; see Alternatives
 //
-// Modeled instead runs small statements whose results an independent evaluator knows.
+// Modeled instead runs small statements whose results an independent evaluator knows. In memory, it
+// also runs some plans of each query with little memory, with failing temporary files, and in parts
+// as several nodes would.
 //
 // An internal error fails every oracle. The seed determines all statements. A Client is a
 // connection to a cluster or to tables in memory.

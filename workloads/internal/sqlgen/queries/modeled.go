@@ -113,15 +113,44 @@ func (m Modeled) comparison(rng *rand.Rand, s sqlmodel.Statement) Comparison {
 			r.expect(s, r.exec(s.SQL))
 			return
 		}
+		plans := 1 // the number of the last plan that ran
 		// The stride grows, so that a statement with many joins does not take most of the time.
-		next := func(n int) int { return n + 1 + int(seed>>8%uint64(1+n/5)) }
+		next := func(n int) int {
+			plans = n
+			return n + 1 + int(seed>>8%uint64(1+n/5))
+		}
 		r.forAlternatives(next, func() namedAnswer { return r.exec(s.SQL) }, func(got namedAnswer) { r.expect(s, got) })
-		if r.finding == nil && buffersRows(s.SQL) { // the plans are cached, so one more execution is cheap
-			spilling := []setting{{"optimizer_alternative", "1", "0"}, {"spill_bytes", strconv.Itoa(1 << (seed >> 32 % 10)), "0"}}
-			r.with(spilling, func() { r.expect(s, r.exec(s.SQL)) })
+		// The plans are cached, so further executions are cheap.
+		for _, settings := range executionSettings(s.SQL, plans, rand.New(rand.NewPCG(seed, 0))) {
+			if r.finding == nil {
+				r.with(settings, func() { r.expect(s, r.exec(s.SQL)) })
+			}
 		}
 	}
 	return x
+}
+
+// distributedBytes limits the distributed executions of a query: their number, times the length of
+// its text. Short queries are cheap, and no later operator hides their wrong rows.
+const distributedBytes = 400
+
+// executionSettings returns settings that run some of a query's plans with little memory, on several
+// nodes, or both.
+func executionSettings(sql string, plans int, rng *rand.Rand) (all [][]setting) {
+	plan := func(i int) setting { return setting{"optimizer_alternative", strconv.Itoa(1 + i), "0"} }
+	spilling := func() setting { return setting{"spill_bytes", strconv.Itoa(1 << rng.IntN(10)), "0"} }
+	if !buffersRows(sql) {
+		if rng.IntN(3) == 0 { // for the encoding of expressions
+			all = append(all, []setting{plan(rng.IntN(plans)), distribution("always")})
+		}
+		return all
+	}
+	all = append(all, []setting{plan(rng.IntN(plans)), spilling()})
+	count := (distributedBytes + rng.IntN(len(sql))) / len(sql) // rounds at random
+	for _, i := range rng.Perm(plans)[:min(count, plans)] {
+		all = append(all, []setting{plan(i), spilling(), distribution("always")})
+	}
+	return all
 }
 
 // buffersRows reports whether a query probably has an operator that can spill.

@@ -48,7 +48,7 @@ func (s *Suite) ChooseOracle(rng *rand.Rand) string {
 	return names[rng.IntN(len(names))]
 }
 
-// Comparison generates a comparison for one of Oracles.
+// Comparison returns a comparison for one of Oracles, with random settings.
 func (s *Suite) Comparison(rng *rand.Rand, name string) (Comparison, error) {
 	i := slices.IndexFunc(oracles, func(o oracle) bool { return o.name == name })
 	if i < 0 {
@@ -60,7 +60,11 @@ func (s *Suite) Comparison(rng *rand.Rand, name string) (Comparison, error) {
 	if name != "plans" && s.intN(100) < 35 {
 		x.settings = append(x.settings, s.costSeed())
 	}
-	if name != "distributed" && !s.inMemory && s.intN(100) < 40 {
+	distributedPercent := 40
+	if s.inMemory { // these runs are mainly for the optimizer
+		distributedPercent = 15
+	}
+	if name != "distributed" && s.intN(100) < distributedPercent {
 		x.settings = append(x.settings, distribution("always"))
 	}
 	if !s.inMemory && s.intN(100) < 8 {
