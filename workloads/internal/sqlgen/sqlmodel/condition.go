@@ -152,6 +152,32 @@ func (g *Generator) rowCondition(in relation, r row) (e expr) {
 	return e
 }
 
+// keysCondition returns a condition that lists the keys of a few rows in one index, as a batched
+// lookup does. Unlike a list for each column, it does not select all combinations of their values.
+func (g *Generator) keysCondition(in relation) expr {
+	x := pick(g, in.indexes)
+	if unique := filter(in.indexes, func(x index) bool { return x.unique }); len(unique) > 0 && g.chance(70) {
+		x = pick(g, unique) // an optimizer can then limit the number of rows
+	}
+	key := x.key.exprs()
+	rows := shuffled(g, in.rows())
+	list := each(rows[:min(len(rows), g.between(2, 4))], func(r row) []expr {
+		g.bind(in.columns, r)
+		return each(key, func(k expr) expr { return g.literal(k.typ, k.eval()) })
+	})
+	e := equal.tuples(key, list[0])
+	for _, values := range list[1:] {
+		e = disjunction(e, equal.tuples(key, values))
+	}
+	if g.chance(60) {
+		e = newCondition(e.eval, "%s IN (%s)", tuple(key), commas(each(list, tuple)))
+	}
+	if x.where != nil {
+		e = conjunction(e, *x.where)
+	}
+	return e
+}
+
 // subjects returns one expression, or sometimes the elements of a tuple.
 func (g *Generator) subjects(s scope) []expr {
 	return repeat(oneOf(g, 1, 1, 1, 1, 1, 1, 1, 2, 2, 3), func() expr {

@@ -99,6 +99,14 @@ func (g *Generator) allowAnyViolation() {
 // rowChange is an insert if before is nil, a delete if after is nil, and otherwise an update.
 type rowChange struct{ before, after row }
 
+// returned returns the row that RETURNING shows.
+func (c rowChange) returned() row {
+	if c.after == nil {
+		return c.before
+	}
+	return c.after
+}
+
 // tableChange is what a statement or the action of one foreign key does to a table.
 type tableChange struct {
 	table *table

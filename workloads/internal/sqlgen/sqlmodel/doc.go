@@ -9,7 +9,7 @@
 //	scalar.go, function.go, condition.go, match.go  expressions
 //	relation.go, order.go, aggregate.go, window.go  relational operators
 //	table.go, constraint.go                         tables and their constraints
-//	write.go, change.go                             writes and schema changes
+//	write.go, writepair.go, change.go               writes and schema changes
 //	limits.go                                       conversions and arithmetic at the limits of types
 //	refusal.go                                      statements that must fail
 //	generator.go, shape.go                          sequences of statements

@@ -67,6 +67,7 @@ type draft struct {
 	// repeatPercent is the chance that a constant is one of the statement's earlier constants.
 	repeatPercent int
 	constants     []expr
+	pair          *writePair // nil unless the statement has two writes
 }
 
 // focus is what most statements of one database are about. A bug needs several things at once, which
@@ -124,6 +125,9 @@ func New(seed uint64, o Options) *Generator {
 	g.sharded = !o.Postgres && g.regionType == nil && !slices.Contains(g.types, enumType) && g.chance(40)
 	g.focus, g.notNullPercent = oneOf(g, onOperators, onOperators, onOperators, onIndexes, onIndexes, onIndexes, onIndexes,
 		onConstants, onConstants, onWrites, onWrites, onConflicts, onConflicts, onFunctions, onFunctions), oneOf(g, 15, 35, 35, 90)
+	if g.regionType != nil && (g.focus == onConstants || g.focus == onFunctions) { // regions affect only the access to tables
+		g.focus = onIndexes
+	}
 	if o.SchemaChanges {
 		g.focus, g.notNullPercent = oneOf(g, onIndexes, onIndexes, onWrites), oneOf(g, 30, 90)
 	} else if g.focus != onOperators && g.chance(50) {
@@ -266,10 +270,10 @@ func (g *Generator) cascade() {
 	g.writeAndAudit(parent)
 }
 
-// writeAndAudit adds a write, and reads the tables that it may have changed.
+// writeAndAudit adds a statement with one or two writes, and reads the tables that it may have changed.
 func (g *Generator) writeAndAudit(name string) {
 	write := func() Statement {
-		s := g.write(g.table(name))
+		s := oneOf(g, g.write, g.write, g.writeTwice)(g.table(name)) // most pairs are discarded
 		g.discardIf((len(g.violated) > 0 || len(g.written) == 0) && g.chance(60))
 		return s
 	}

@@ -384,6 +384,21 @@ func (g *Generator) expressions(in relation) query {
 	})...))
 }
 
+// indexScan returns a table with a condition that usually suits one of its indexes.
+func (g *Generator) indexScan() relation {
+	in := g.scan(scope{}, pick(g, g.tables))
+	hasRows, hasIndexes := len(in.rows()) > 0, len(in.indexes) > 0
+	switch {
+	case hasRows && hasIndexes && g.chance(10):
+		return g.filtered(in, g.keysCondition(in))
+	case hasRows && g.chance(20):
+		return g.filtered(in, g.rowCondition(in, pick(g, in.rows())))
+	case hasIndexes && g.chance(85):
+		return g.filtered(in, g.indexCondition(in.scope, pick(g, in.indexes)))
+	}
+	return g.where(in, 100)
+}
+
 // query returns a complete query, and whether its rows are ordered.
 func (g *Generator) query() (_ query, ordered bool) {
 	s := scope{subqueries: 2}
@@ -394,14 +409,10 @@ func (g *Generator) query() (_ query, ordered bool) {
 		if in = g.derived(s, q); !slices.ContainsFunc(q.items, func(e expr) bool { return e.inexact }) {
 			return q, false
 		}
-	case g.focus == onIndexes && g.chance(85):
-		if in = g.scan(scope{}, pick(g, g.tables)); len(in.rows()) > 0 && g.chance(25) {
-			in = g.filtered(in, g.rowCondition(in, pick(g, in.rows())))
-		} else if len(in.indexes) > 0 && g.chance(85) {
-			in = g.filtered(in, g.indexCondition(in.scope, pick(g, in.indexes)))
-		} else {
-			in = g.where(in, 100)
-		}
+	case g.focus == onIndexes && g.chance(8): // few rows pass a condition, too few to spill or to span nodes
+		in = g.derived(s, oneOf(g, g.groupedByKeys, g.selectDistinct, g.distinctOn, g.limit)(g.scan(scope{}, pick(g, g.tables))))
+	case g.focus == onIndexes && g.chance(90):
+		in = g.indexScan()
 		if g.chance(15) { // these depend on the order, the keys and the constants of the scan
 			in = g.derived(s, oneOf(g, g.groupedByKeys, g.selectDistinct, g.distinctOn, g.scalarAggregation, g.scalarAggregation)(in))
 		}

@@ -115,7 +115,8 @@ func (g *Generator) name(prefix string) string {
 
 func (g *Generator) scan(s scope, t *table) relation { return g.scanAs(s, t, g.alias()) }
 
-// scanAs returns the rows of a table, with its indexes restated for the alias.
+// scanAs returns the rows of a table, with its indexes restated for the alias. Some of their keys
+// start with the region, as they are stored in a REGIONAL BY ROW table.
 func (g *Generator) scanAs(s scope, t *table, alias string) relation {
 	stored := t.exprs()
 	columns := each(stored, func(c expr) expr { return newColumn(alias+"."+c.sql, c.typ) })
@@ -132,6 +133,9 @@ func (g *Generator) scanAs(s scope, t *table, alias string) relation {
 		return qualified
 	}
 	for _, x := range t.indexes {
+		if region := ofType(stored, g.regionType); len(region) > 0 && !x.inverted && g.chance(50) {
+			x.key = slices.Concat(ordering{{expr: region[0]}}, x.key)
+		}
 		x.key = each(x.key, func(k sortKey) sortKey {
 			if k.cell != nil && g.chance(40) { // an optimizer may recognize the expression of a column
 				if computed := t.columns[t.position(k.sql)].computed; computed != nil {

@@ -109,6 +109,9 @@ func (g *Generator) assigned(t *table, r row, columns []expr, given row) row {
 // finishWrite applies the changes, and usually makes the statement return the affected rows. Some
 // writes become a part of a query, which must not see their effects.
 func (g *Generator) finishWrite(sql string, t *table, target relation, changes []rowChange) Statement {
+	if g.pair != nil {
+		return g.finishWriteOfPair(sql, target, changes)
+	}
 	before := slices.Clone(t.rows)
 	if g.apply(t, changes); g.chance(5) {
 		return Statement{SQL: "WITH unread AS (" + sql + " RETURNING 1) SELECT " + sqlList(t.exprs()) + " FROM " + t.name, Kind: Write, Rows: texts(before)}
@@ -124,10 +127,7 @@ func (g *Generator) finishWrite(sql string, t *table, target relation, changes [
 		sql = "WITH written AS (" + sql + ") SELECT * FROM written"
 	}
 	return Statement{SQL: sql, Kind: Write, Rows: texts(each(changes, func(c rowChange) row {
-		if c.after == nil {
-			c.after = c.before
-		}
-		return g.evaluator(target.columns, items...)(c.after)
+		return g.evaluator(target.columns, items...)(c.returned())
 	}))}
 }
 
@@ -282,21 +282,21 @@ func (g *Generator) resolveConflicts(t *table, arbiters []index, rows []row, ord
 	}
 	var inserted []row
 	for i, r := range rows {
-		old, twin := conflict(t.rows, r), conflict(inserted, r)
+		old, twin := conflict(g.latest(t).rows, r), conflict(inserted, r)
 		if old == nil && twin == nil {
 			changes, inserted = append(changes, rowChange{after: r}), append(inserted, r)
 			continue
 		}
-		// PostgreSQL also checks a row that it does not insert. The default dialect does not.
-		g.discardIf(slices.ContainsFunc(g.constraints(t), func(c constraint) bool {
-			return g.Postgres && (c.code == codeNotNull || c.code == codeCheck) && c.violatedBy(r)
-		}))
+		g.discardIf(g.postgresRejectsSkipped(t, r))
 		if update == nil {
 			g.discardIf(!ordered && old == nil && !slices.Equal(twin, r)) // either of the two may be inserted
 			continue
 		}
 		others := slices.Delete(slices.Clone(rows), i, i+1)
-		if g.discardIf(conflict(others, r) != nil); g.discard {
+		g.discardIf(conflict(others, r) != nil)
+		// PostgreSQL refuses to update a row that a WITH query has written.
+		g.discardIf(g.Postgres && old != nil && !t.hasVersion(old))
+		if g.discard {
 			return nil
 		}
 		if after := update(old, r); after != nil {
@@ -305,6 +305,14 @@ func (g *Generator) resolveConflicts(t *table, arbiters []index, rows []row, ord
 		}
 	}
 	return changes
+}
+
+// postgresRejectsSkipped reports whether the statement fails because of a new row that it would not
+// store. PostgreSQL checks such a row too, and the default dialect does not.
+func (g *Generator) postgresRejectsSkipped(t *table, r row) bool {
+	return g.Postgres && slices.ContainsFunc(g.constraints(t), func(c constraint) bool {
+		return (c.code == codeNotNull || c.code == codeCheck) && c.violatedBy(r)
+	})
 }
 
 // write returns any write, and keeps the size of the table near maxRows.
