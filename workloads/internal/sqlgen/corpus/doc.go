@@ -19,8 +19,8 @@
 //
 // Some episodes also call built-in functions by their signatures (calls.go), fill a table of random
 // types through COPY (values.go), stack objects that override one another's settings (override.go),
-// or describe their objects from the catalog (inspect.go). Each ends
-// with a Contention for concurrent sessions.
+// write a table that combines partitions, triggers and generated columns (features.go), or describe
+// their objects from the catalog (inspect.go). Each ends with a Contention for concurrent sessions.
 //
 // The generator has no model of the schema. It reads the tables to learn their columns, and many
 // variations fail. Package differential runs the statements and judges the results.

@@ -146,8 +146,8 @@ func (g *Generator) Run(session Session) {
 	}
 }
 
-// runWithoutExamples may call functions, vary a table of random types, run a combination, or stack
-// objects that override one another's settings.
+// runWithoutExamples may call functions, vary a table of random types, run a combination, stack
+// objects that override one another's settings, or write a table with many features.
 func (g *Generator) runWithoutExamples() {
 	switch n := g.rand.IntN(100); {
 	case n < 15:
@@ -162,6 +162,8 @@ func (g *Generator) runWithoutExamples() {
 		}
 	case n < 90 && g.Postgres:
 		g.runOverrides()
+	case g.Postgres:
+		g.runTableFeatures()
 	}
 }
 
