@@ -25,3 +25,17 @@ INSERT INTO p VALUES (1, 1)
 WITH a AS (UPDATE p SET side = 2 WHERE k = 1 RETURNING k) UPDATE p SET side = 3 WHERE k IN (SELECT k FROM a)
 SELECT * FROM p
   => k|side: 1|2
+-- A cascade, an AFTER trigger and a volatile function read the new values, so they change the row again.
+CREATE TABLE parent (id int PRIMARY KEY)
+CREATE TABLE child (id int PRIMARY KEY, parent int REFERENCES parent ON DELETE CASCADE, n int UNIQUE)
+INSERT INTO parent VALUES (1), (2)
+INSERT INTO child VALUES (1, 1, 0), (2, 2, 10)
+WITH a AS (UPDATE child SET n = 1 WHERE id = 1 RETURNING parent) DELETE FROM parent WHERE id IN (SELECT parent FROM a)
+CREATE FUNCTION bump(int) RETURNS int LANGUAGE sql AS 'UPDATE child SET n = n + 100 WHERE id = $1 RETURNING n'
+WITH a AS (UPDATE child SET n = n + 1 WHERE id = 2 RETURNING id) SELECT bump(id) FROM a
+  => bump: 111
+CREATE FUNCTION bump_after() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM bump(2); RETURN NULL; END $$
+CREATE TRIGGER bumps AFTER INSERT ON parent FOR EACH ROW EXECUTE FUNCTION bump_after()
+WITH a AS (UPDATE child SET n = n + 1 WHERE id = 2 RETURNING id) INSERT INTO parent SELECT id + 1 FROM a
+SELECT id, n FROM child WHERE n >= 0
+  => id|n: 2|212
