@@ -105,14 +105,19 @@ func (g *Generator) createFeatureTable() featureTable {
 // may also change the new row, or skip it.
 func (g *Generator) addObservingTriggers(t featureTable) {
 	function := g.newName("observe")
-	effect := g.feature("NEW.v := NEW.v + 1;", "NEW.v := coalesce(NEW.v, 7);", "IF NEW.v = 5 THEN RETURN NULL; END IF;")
+	assignment := g.oneOf("NEW.v := NEW.v + 1;", "NEW.v := coalesce(NEW.v, 7);")
+	if len(t.members) > 0 {
+		// PostgreSQL 15 stores a stale generated value if an INSERT trigger changes a moved row.
+		assignment = "IF TG_OP = 'UPDATE' THEN " + assignment + " END IF;"
+	}
+	effect := g.feature(assignment, "IF NEW.v = 5 THEN RETURN NULL; END IF;")
 	g.execf("CREATE FUNCTION %s() RETURNS trigger LANGUAGE plpgsql AS $$ DECLARE saw text := "+
 		"concat(TG_WHEN, TG_OP, ROW(OLD.id, OLD.side, OLD.v, OLD.derived), ROW(NEW.id, NEW.side, NEW.v, NEW.derived)); BEGIN "+
 		"IF TG_WHEN = 'AFTER' OR TG_OP = 'DELETE' THEN INSERT INTO %s VALUES (saw); RETURN OLD; END IF; "+
 		"NEW.seen := concat(NEW.seen, saw); %s RETURN NEW; END $$", function, t.log, effect)
 	for _, timing := range []string{"BEFORE", "AFTER"} {
 		var events []string
-		for _, event := range []string{"INSERT", g.oneOf("UPDATE", "UPDATE", "UPDATE OF v", "UPDATE OF derived"), "DELETE"} {
+		for _, event := range []string{"INSERT", g.oneOf("UPDATE", "UPDATE", "UPDATE OF v", "UPDATE OF side"), "DELETE"} {
 			if g.chance(featurePercent) {
 				events = append(events, event)
 			}
