@@ -118,6 +118,9 @@ func (s *Session) Holds(key Key, mode Mode) bool {
 	return slices.ContainsFunc(s.locks, func(l *lock) bool { return l.granted && l.inUse() && l.key == key && l.mode.Covers(mode) })
 }
 
+// HoldsAny reports whether the session has any lock.
+func (s *Session) HoldsAny() bool { return len(s.locks) > 0 }
+
 func (s *Session) find(key Key, mode Mode) *lock {
 	for _, l := range s.locks {
 		if l.granted && l.key == key && l.mode == mode && (l.count != counts{} || !s.lost(l)) {

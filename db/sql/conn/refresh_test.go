@@ -166,3 +166,24 @@ func TestRetriedAnalyzeIsNotOvertaken(t *testing.T) {
 	analyzed("ANALYZE")
 	changed("CREATE TABLE")
 }
+
+// The writer can also wait for a table or advisory lock of the scan's caller, which has locked no row.
+func TestHistoricalStatisticsBreakDeadlockOfSessionLocks(t *testing.T) {
+	w := sqltest.With(t, 1, leases)
+	writer, analyzer := openSession(t, w, 0), openSession(t, w, 0)
+	writer.run("CREATE TABLE t (k INT PRIMARY KEY); CREATE TABLE u (k INT PRIMARY KEY)")
+	w.Sleep(time.Second)
+	for _, c := range []struct{ held, wanted, result string }{
+		{"SELECT * FROM u", "LOCK u", "LOCK TABLE"},
+		{"SELECT pg_advisory_xact_lock(1)", "SELECT pg_advisory_xact_lock(1)", "pg_advisory_xact_lock"},
+	} {
+		writer.run("BEGIN; INSERT INTO t VALUES (1)")
+		analyzer.run("BEGIN; " + c.held)
+		blocked := writer.start(c.wanted)
+		w.Sleep(time.Second)
+		analyzer.expect("CREATE STATISTICS s FROM t AS OF SYSTEM TIME '-10ms'", "error 55P03")
+		analyzer.run("ROLLBACK")
+		blocked(c.result)
+		writer.run("ROLLBACK")
+	}
+}

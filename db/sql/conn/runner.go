@@ -149,10 +149,11 @@ func (r *runner) Query(q *tree.Select, emit func(*types.Batch) error) error {
 }
 
 // QueryAsOf implements admin.Executor. The query has a transaction of its own, so deadlock detection
-// does not see that the caller waits for it. If the caller holds locks, a time-out breaks such cycles.
+// does not see that the caller waits for it. If the caller holds row, table or advisory locks, a
+// time-out breaks such cycles.
 func (r *runner) QueryAsOf(sql string, at hlc.Timestamp, emit func(*types.Batch) error) error {
 	database, query := r.c.vars.Schema.Database, fmt.Sprintf("%s AS OF SYSTEM TIME '%s'", sql, formatHLC(at))
-	if !r.c.txn.tx.Txn().IsLocking() {
+	if !r.c.txn.tx.Txn().IsLocking() && !r.c.locks.HoldsAny() {
 		return r.c.s.queryAsRoot(r.t, database, emit, query)
 	}
 	err := r.c.s.queryAsRoot(r.t, database, emit, "SET lock_timeout = '1s'", query)
