@@ -77,6 +77,15 @@ func (library) Catalog() []run.Section { return Scenarios{}.Catalog() }
 
 // Load implements harness.Library.
 func (l library) Load(nameOrFile string) (*spec.Scenario, harness.System, error) {
+	s, err := loadScenario(nameOrFile)
+	if err != nil {
+		return nil, nil, err
+	}
+	return s, scenarios.Database(l), nil
+}
+
+// readScenario parses a scenario, and makes its paths absolute.
+func readScenario(nameOrFile string) (*spec.Scenario, error) {
 	s, err := scenarios.Load(nameOrFile)
 	if err == nil && s.Outside != "" { // a shrunk scenario is written to another folder
 		s.Outside, err = filepath.Abs(s.Outside)
@@ -85,9 +94,9 @@ func (l library) Load(nameOrFile string) (*spec.Scenario, harness.System, error)
 		s.Snapshot, err = filepath.Abs(s.Snapshot)
 	}
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	return s.Spec(), scenarios.Database(l), nil
+	return s.Spec(), nil
 }
 
 // Resolve returns the scenario of a request with every draw made. A mistake in the scenario or the
