@@ -28,11 +28,17 @@ const (
 	// batchDeadlineFactor is the deadline of a SQL statement's batch, in units of kvclient.timeout.
 	batchDeadlineFactor = 6
 	// schemaChangeSteps is the most descriptor versions that one of the test's schema changes writes.
-	schemaChangeSteps = 5
+	schemaChangeSteps = 6
 	// leasePoll is the longest interval at which such a step looks for older descriptor leases.
 	leasePoll = time.Second
-	// announceAgain is when a step repeats its announcement. Without weak levels, the first may be skipped.
-	announceAgain = 3 * time.Second
+	// announceDelay is how long the rate limit may delay the announcement of a version.
+	announceDelay = 250 * time.Millisecond
+	// leaseRetry is the interval at which a node tries to take or release a descriptor lease.
+	leaseRetry = time.Second
+	// leaseGrace is how long an open transaction keeps a lease on outdated descriptors.
+	leaseGrace = 5 * time.Second
+	// schemaBackoff is the longest pause of a schema change that has conflicted with others.
+	schemaBackoff = 5 * time.Second
 	// jobExpiry is the time without a heartbeat after which a job, or its claim on the catalog, ends.
 	jobExpiry = 10 * time.Second
 )
@@ -50,8 +56,14 @@ type bounds struct {
 	retry      time.Duration // to repeat a request whose connection broke
 	election   time.Duration // to replace a Raft leader
 	failover   time.Duration // to replace a failed leaseholder
+	schemaStep time.Duration // from one version of the catalog to the next
+
+	commitTrips       int  // the round trips of a commit
+	leasesDescriptors bool // the knob sql.online
+	crowdOverloads    bool // a crowd exceeds the knob rpc.max_calls
 }
 
+// newBounds returns the bounds for the knobs of p.
 func newBounds(p env.Process, maxOffset time.Duration) bounds {
 	all := server.Knobs()
 	knob := func(name string) time.Duration {
@@ -82,5 +94,13 @@ func newBounds(p env.Process, maxOffset time.Duration) bounds {
 	livenessRange := max(knob("lease.duration")+maxOffset, detection+b.election)
 	otherRange := max(knob("liveness.expiry")+maxOffset, detection+b.election)
 	b.failover = livenessRange + otherRange + b.election + redial // one election may fail
+	// Among three nodes, gossip needs at most two hops. The pauses of the waiting step double, so it
+	// notices the release of the leases within the same time again.
+	spread := announceDelay + 2*knob("gossip.interval")
+	// A step may wait for its clock, and commit both a backfill and a descriptor.
+	b.schemaStep = spread + min(spread, leasePoll) + maxOffset + 2*b.commitWait
+	b.commitTrips = 2 // one confirms the pipelined writes
+	b.leasesDescriptors = knob("sql.online") == 1
+	b.crowdOverloads = knob("rpc.max_calls") < crowdSize
 	return b
 }

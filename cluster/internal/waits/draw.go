@@ -15,38 +15,47 @@ const maxPause = 80 * time.Second
 // drawRound schedules the sessions and faults of a round.
 func (x *Test) drawRound() {
 	x.round, x.model = round{}, model{bounds: x.bounds}
-	x.interceptTransports()
 	// scale is the longest pause. Some pauses outlast two deadlines of a waiter's batch.
 	longest := min(3*batchDeadlineFactor*x.request, maxPause)
-	scale := oneOf(x, 100*time.Millisecond, 2*time.Second, 2*time.Second, 8*time.Second, longest)
+	scale := oneOf(x, 100*time.Millisecond, 2*time.Second, 2*time.Second, 2*time.Second, 8*time.Second, longest)
 	row, table, advisory := (*Test).rowOperation, (*Test).tableOperation, (*Test).advisoryOperation
-	isCrowd := false
-	switch n := x.rng.IntN(20); {
-	case n < 2:
-		scale, isCrowd = 2*time.Second, true
+	outagePercent := 12
+	switch n := x.rng.IntN(32); {
+	case n < 1 || n < 3 && x.crowdOverloads: // a crowd costs as much as several other rounds
+		scale, outagePercent = 2*time.Second, 30
 		x.drawCrowd(scale)
-	case n < 6:
+	case n < 7:
 		x.drawSessions(scale, x.configureKV, (*Test).keyOperation)
-	case n < 11:
+	case n < 13:
 		scale = oneOf(x, 4*time.Second, 4*time.Second, longest) // arrivals must be far enough apart to have an order
 		x.drawQueue(scale)
-	case n < 15:
+	case n < 17:
 		x.drawSessions(scale, x.configureSQL, oneOf(x, row, row, row, table, advisory))
-	default:
+	case n < 20:
 		x.drawSessions(scale, x.configureSQL, row, row, table, advisory)
-		if x.chance(50) {
-			s := x.sessions[len(x.sessions)-1]
-			s.lockTimeout, s.statementTimeout, s.idleTimeout = 0, 0, 0
-			s.ending = autocommit
-			s.steps = []step{{operation: x.schemaChange()}}
+		if x.chance(40) {
+			x.scriptChanges(x.sessions[len(x.sessions)-1], "t1", oneOf(x, (*Test).jobChange, (*Test).atomicChange))
+		}
+	case n < 24:
+		scale = x.drawCycle()
+	case n < 28:
+		scale, outagePercent = x.drawSchemaChanges(), 25
+	default:
+		x.log("round of lock requests in a known order")
+		x.drawLockGraph()
+		return
+	}
+	for _, s := range x.sessions {
+		if s.changesSchema() {
+			x.changers++
 		}
 	}
 	x.log("round with pauses of up to %v", scale)
-	x.drawFaults(scale, isCrowd)
+	x.drawFaults(scale, outagePercent)
 }
 
 // drawFaults schedules faults of one kind, or none. Their bounds would not hold in combination.
-func (x *Test) drawFaults(scale time.Duration, isCrowd bool) {
+func (x *Test) drawFaults(scale time.Duration, outagePercent int) {
 	schedule := func(fault func(env.Task)) {
 		delay := x.uniform(scale / 2)
 		x.faults = append(x.faults, x.sim.Go("waits fault", func(t env.Task) {
@@ -55,18 +64,20 @@ func (x *Test) drawFaults(scale time.Duration, isCrowd bool) {
 			}
 		}))
 	}
-	switch n := x.rng.IntN(20); {
-	case n < 3 || isCrowd && n < 10:
+	switch n := x.rng.IntN(18); {
+	case x.chance(outagePercent):
 		x.ordered, x.hadOutage = false, true
 		// The first session is the most likely one to hold a lock.
 		node := oneOf(x, x.sessions[0].gateway, x.sessions[0].gateway, x.drawNode())
 		schedule(func(t env.Task) { x.runOutage(t, node) })
-	case n < 9:
+	case x.changers > 0 && x.chance(40):
+		x.stallsLeft = 1 + x.rng.IntN(2)
+	case n < 8:
 		x.ordered = false
 		x.requestFault, x.requestFaultsLeft = oneOf(x, dropMessage, failAttempt, resetConnections), 1+x.rng.IntN(5)
-	case n < 12:
+	case n < 11:
 		schedule(x.crashClient)
-	case n < 17:
+	case n < 16:
 		schedule(x.changeRange)
 	}
 }
@@ -119,6 +130,57 @@ func (x *Test) drawQueue(scale time.Duration) {
 			s.lockTimeout = x.timeout(scale) + (scale / 8).Truncate(time.Millisecond)
 		}
 		s.steps = []step{st}
+	}
+}
+
+// drawCycle draws transactions that use two objects in opposite orders. Each object has its own kind
+// of lock, so a deadlock may span several of the database's mechanisms.
+func (x *Test) drawCycle() (scale time.Duration) {
+	scale = time.Second
+	var objects [2]generator
+	for n := range objects {
+		objects[n] = oneOf(x, (*Test).rowOperation, (*Test).rowOperation, (*Test).rowOperation, (*Test).tableOperation, (*Test).advisoryOperation)
+	}
+	for i, client := range x.Clients[:min(oneOf(x, 2, 3), len(x.Clients))] {
+		s := x.addSession(x.duration(scale/4), client)
+		x.configureSQL(s, scale)
+		// A time-out would hide a deadlock that the database does not detect.
+		s.lockTimeout, s.statementTimeout, s.idleTimeout = 0, 0, 0
+		s.ending = oneOf(x, commit, rollback)
+		first, second := i%2, 1-i%2
+		closing := objects[second]
+		if i == 0 && x.chance(50) {
+			closing = (*Test).statisticsOperation
+		}
+		s.steps = []step{{objects[first](x, s, first), scale/2 + x.uniform(scale/2)}, {operation: closing(x, s, second)}}
+	}
+	return scale
+}
+
+// drawLockGraph draws transactions whose requests for table and advisory locks a lockHistory judges.
+// Each begins with a weak lock, so that most hold one when the waits begin.
+func (x *Test) drawLockGraph() {
+	x.recordsLocks = true
+	objects, tables := oneOf(x, 2, 2, 3), x.rng.IntN(4)
+	palette := []mode{mode(x.rng.IntN(int(shareUpdateExclusive))), oneOf(x, exclusive, accessExclusive, accessExclusive)}
+	if x.chance(50) {
+		palette = append(palette, x.drawMode())
+	}
+	lock := func(n int, m mode) operation {
+		if n < tables {
+			return lockTable(n, m)
+		}
+		return lockAdvisory("pg_advisory_xact_lock", n, m <= share)
+	}
+	for _, client := range x.Clients {
+		s := x.addSession(0, client)
+		s.level, s.ending = readCommitted, oneOf(x, commit, rollback, disconnect)
+		s.deadlockTimeout = oneOf(x, 10*time.Millisecond, deadlockSearch/2, deadlockSearch, 2*deadlockSearch)
+		order := x.rng.Perm(objects)
+		s.steps = []step{{lock(order[0], palette[0]), x.uniform(2 * workTime)}}
+		for i := range oneOf(x, 1, 1, 2) {
+			s.steps = append(s.steps, step{lock(order[(i+1)%objects], oneOf(x, palette...)), x.uniform(2 * workTime)})
+		}
 	}
 }
 

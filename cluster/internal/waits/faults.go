@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/kvclient"
@@ -32,13 +33,16 @@ func (x *Test) excuseDuring(d time.Duration, run func()) {
 	x.excuse(d)
 }
 
-// crashClient crashes the client of a running session, which may be in a call.
+// crashClient crashes the client of a running session. It prefers one in a call, whose cleanup is harder.
 func (x *Test) crashClient(env.Task) {
 	running := slices.DeleteFunc(slices.Clone(x.sessions), func(s *session) bool { return s.client == "" || s.task == nil || s.done })
 	if len(running) == 0 {
 		return
 	}
 	s := oneOf(x, running...)
+	if s.pending == nil {
+		s = oneOf(x, running...)
+	}
 	x.log("the client of %s crashes", s.name)
 	s.clientCrashed, s.mayHandOver, s.done = true, true, true
 	s.activeUntil = x.sim.Now().Add(x.disconnect)
@@ -105,7 +109,8 @@ var errLost = errors.New("lost by a fault")
 // transport injects the round's fault into the attempts of one gateway.
 type transport struct {
 	kvclient.Transport
-	x *Test
+	x     *Test
+	clock *hlc.Clock
 }
 
 // interceptTransports wraps the transports of the nodes that have started since the last call.
@@ -113,20 +118,25 @@ func (x *Test) interceptTransports() {
 	for _, n := range x.healthyNodes() {
 		if s := x.Cluster.ServerOf(n); s != x.wrapped[n-1] {
 			x.wrapped[n-1] = s
-			s.Router().(*kvclient.Router).WrapTransport(func(next kvclient.Transport) kvclient.Transport { return transport{next, x} })
+			s.Router().(*kvclient.Router).WrapTransport(func(next kvclient.Transport) kvclient.Transport { return transport{next, x, s.Clock()} })
 		}
 	}
 }
 
-// Send implements kvclient.Transport.
+// Send implements kvclient.Transport. It observes the attempt, and may inject a fault.
 func (tr transport) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout time.Duration) (*kv.BatchResponse, error) {
 	x := tr.x
+	if x.trips.covers(ba) {
+		defer x.trips.begin()()
+		_ = t.Sleep(minTrip)
+	}
 	if ba.Txn == nil {
 		return tr.Transport.Send(t, to, ba, timeout)
 	}
 	if k := ba.Span().Key; ba.Locks() && keys.TablePrefix(keys.FirstUserTable).Less(k) {
 		x.lockedKey = k.Clone()
 	}
+	x.stallSchemaChange(t, ba)
 	switch m := x.drawRequestFault(ba); m {
 	case dropMessage, failAttempt:
 		return nil, tr.lose(t, to, ba, timeout, m == dropMessage)
@@ -136,6 +146,10 @@ func (tr transport) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout 
 		x.sim.Schedule(x.uniform(replicationTime), "reset connections", func() { x.reset(to) })
 	}
 	br, err := tr.Transport.Send(t, to, ba, timeout)
+	if err == nil && br.Err == nil {
+		x.watchCatalog(ba, br)
+		x.watchTimestamp(br.Txn, tr.clock)
+	}
 	if err != nil || br.Err != nil && br.Err.Kind != kv.LockConflict {
 		// A waiter is not in its queue until the gateway has sent it again. A lock conflict does not
 		// count, because most statements begin with an attempt that does not wait.

@@ -8,23 +8,6 @@ import (
 	"simulacrum/sim"
 )
 
-// claim is a lock that a call may take, or a read that such a lock may block.
-type claim struct {
-	resource  string
-	exclusive bool
-}
-
-func conflict(a, b []claim) bool {
-	for _, x := range a {
-		for _, y := range b {
-			if x.resource == y.resource && (x.exclusive || y.exclusive) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // call is one request of a session.
 type call struct {
 	operation
@@ -38,6 +21,8 @@ type sessionState struct {
 	name string
 	// Time-outs of the session's lock requests; 0 if there is none.
 	lockTimeout, statementTimeout time.Duration
+	// deadlockTimeout delays its first search for a deadlock; 0 for the default.
+	deadlockTimeout time.Duration
 	// held are the claims of the calls that have returned. They stay after the session's end, when
 	// activeUntil limits their effect.
 	held    []claim
@@ -60,6 +45,7 @@ func (p *sessionState) blocks(c *call) bool {
 	if c.noWait {
 		wanted = wanted[1:]
 	}
+	wanted = slices.Concat(wanted, c.awaits)
 	return conflict(p.held, wanted) || p.pending != nil && conflict(p.pending.claims, wanted)
 }
 
@@ -74,6 +60,16 @@ type model struct {
 	recoveredAt sim.Time
 	// requeues are the periods in which waiters may have been missing from their queues.
 	requeues []period
+	// changers is the number of sessions that change the schema.
+	changers int
+	// schemaActiveUntil is the time up to which schema changes have made progress, or were stalled.
+	schemaActiveUntil sim.Time
+	// schemaStepsLeft limits the steps that count as progress, so that an endless job is reported.
+	schemaStepsLeft int
+	// clocksAgreeAt is when all clocks have passed the timestamps of pushed schema changes.
+	clocksAgreeAt sim.Time
+	// stalled is set once the commit of a schema change has been delayed.
+	stalled bool
 }
 
 type period struct{ from, to sim.Time }
@@ -111,10 +107,20 @@ func mayDeadlock(states []*sessionState) bool {
 // deadline returns when the pending call of p must return unless something else happens, and why.
 func (m *model) deadline(p *sessionState) (sim.Time, string) {
 	c, blockers := p.pending, m.blockers(p)
-	start := max(c.began, m.recoveredAt)
+	start := max(c.began, m.recoveredAt, m.clocksAgreeAt)
+	allowed := m.prompt
+	if slices.ContainsFunc(blockers, (*sessionState).inSchemaChange) {
+		start = max(start, m.schemaActiveUntil)
+		allowed += m.nextSchemaStep(blockers)
+	}
+	if m.stalled {
+		// A node without a lease pushes the stalled transaction at its next attempt to take one.
+		allowed += leaseRetry
+	}
 	active := start
-	allowed, poll := m.prompt, time.Duration(0)
+	var poll, firstSearch time.Duration
 	for _, b := range blockers {
+		firstSearch = max(firstSearch, b.deadlockTimeout)
 		active = max(active, b.activeUntil)
 		if b.pending == nil {
 			continue
@@ -130,7 +136,7 @@ func (m *model) deadline(p *sessionState) (sim.Time, string) {
 	allowed += poll
 	deadline, rule := active.Add(allowed), "no session or fault is a reason to wait"
 	if mayDeadlock(blockers) {
-		deadline, rule = deadline.Add(m.deadlock), "any deadlock should have been broken"
+		deadline, rule = deadline.Add(firstSearch+m.deadlock), "any deadlock should have been broken"
 	}
 	limit := func(applies bool, at sim.Time, why string) {
 		if applies && at.Add(allowed) < deadline {
@@ -143,6 +149,35 @@ func (m *model) deadline(p *sessionState) (sim.Time, string) {
 		limit(p.lockTimeout > 0, m.lastHandover(p, blockers, start).Add(p.lockTimeout), "its lock_timeout has passed")
 	}
 	return deadline, rule
+}
+
+func (p *sessionState) inSchemaChange() bool { return p.pending != nil && p.pending.changesSchema }
+
+// nextSchemaStep returns the time within which a schema change among the blockers must make progress.
+func (m *model) nextSchemaStep(blockers []*sessionState) time.Duration {
+	allowed := m.schemaStep
+	if m.changers > 1 {
+		allowed += schemaBackoff
+	}
+	// A statement that waits for the change keeps its descriptor lease, for which the change waits.
+	if slices.ContainsFunc(blockers, func(b *sessionState) bool { return b.pending != nil && !b.inSchemaChange() }) {
+		allowed += leaseGrace + leaseRetry
+	}
+	return allowed
+}
+
+// noteSchemaStep records that a schema change has written a new version of the catalog.
+func (m *model) noteSchemaStep(now sim.Time) {
+	if m.schemaStepsLeft > 0 {
+		m.schemaStepsLeft--
+		m.schemaActiveUntil = max(m.schemaActiveUntil, now)
+	}
+}
+
+// hasRival reports whether another session has asked for a lock that conflicts with the pending call of p.
+func (m *model) hasRival(p *sessionState) bool {
+	withWait := &call{operation: operation{claims: p.pending.claims, awaits: p.pending.awaits}}
+	return slices.ContainsFunc(m.states, func(other *sessionState) bool { return other != p && other.blocks(withWait) })
 }
 
 // lastHandover returns the latest time at which a lock may have changed hands before the lock_timeout
@@ -190,14 +225,21 @@ func (m *model) check(now sim.Time) error {
 	return nil
 }
 
+// beginCall makes op the pending call of p.
 func (m *model) beginCall(p *sessionState, op operation, now sim.Time) {
 	p.pending = &call{operation: op, began: now, checkAt: now.Add(m.prompt)}
 	p.activeUntil = now
 	p.mayHandOver = p.mayHandOver || op.blocksWhileWaiting
+	if op.changesSchema {
+		m.schemaStepsLeft += schemaChangeSteps
+	}
 }
 
+// finishCall ends the pending call, and keeps its claims.
 func (p *sessionState) finishCall(now sim.Time) {
-	p.held = append(p.held, p.pending.claims...)
+	if !p.pending.keepsNoLock {
+		p.held = append(p.held, p.pending.claims...)
+	}
 	p.pending, p.lastReturn, p.activeUntil = nil, now, now
 }
 

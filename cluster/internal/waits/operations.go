@@ -15,6 +15,14 @@ type operation struct {
 	request kv.Request
 	name    string // if it is neither
 	claims  []claim
+	// awaits are further claims whose holders it may wait for, but which block nobody.
+	awaits []claim
+	// keepsNoLock is set if its claims end when it returns.
+	keepsNoLock bool
+	// changesSchema is set if it writes to the catalog.
+	changesSchema bool
+	// mayGiveUp is set if it may fail instead of waiting, to avoid a deadlock.
+	mayGiveUp bool
 	// extraTime is the time that it may take beyond bounds.prompt while nothing blocks it.
 	extraTime time.Duration
 	// timed is set if the session's time-outs apply.
@@ -36,11 +44,7 @@ func (o operation) String() string {
 	return cmp.Or(o.sql, o.name)
 }
 
-// schema has two tables of two rows, which is the least that can deadlock.
-const schema = `CREATE TABLE t0 (k INT PRIMARY KEY, v INT); CREATE TABLE t1 (k INT PRIMARY KEY, v INT);
-INSERT INTO t0 VALUES (0, 0), (1, 0); INSERT INTO t1 VALUES (0, 0), (1, 0)`
-
-// catalog is the resource that each SQL transaction shares, and that a schema change needs for itself.
+// catalog is the resource that each SQL transaction shares, and that some schema changes need for themselves.
 const catalog = "the catalog"
 
 // generator draws an operation of a session on the object number n of its kind.
@@ -50,80 +54,88 @@ func statement(sql string, claims ...claim) operation {
 	return operation{sql: sql, claims: append(claims, claim{resource: catalog}), timed: true}
 }
 
+// rowOperation draws a statement on the rows of t0.
 func (x *Test) rowOperation(s *session, n int) operation {
-	table, row := claim{resource: "t0"}, claim{fmt.Sprint("row ", n), true}
-	read := fmt.Sprintf("SELECT v FROM t0 WHERE k = %d", n)
+	reads, locks, writes := claim{"t0", accessShare}, claim{"t0", rowShare}, claim{"t0", rowExclusive}
+	row, read := fmt.Sprint("row ", n), fmt.Sprintf("SELECT v FROM t0 WHERE k = %d", n)
+	keyShare, update := accessShare, exclusive
+	if s.level == serializable { // it may have only two strengths of row locks
+		keyShare, update = share, accessExclusive
+	}
 	var op operation
-	switch x.rng.IntN(13) {
+	switch x.rng.IntN(14) {
 	case 0:
 		if s.level != serializable {
-			return statement(read, table) // a weak reader passes all writers
+			return statement(read, reads) // a weak reader passes all writers
 		}
-		return statement(read, table, claim{resource: row.resource})
+		return statement(read, reads, claim{row, share})
 	case 1:
-		return statement(read+" FOR SHARE", table, claim{resource: row.resource})
+		return statement(read+" FOR SHARE", locks, claim{row, share})
 	case 2:
-		op = statement(read+" FOR UPDATE "+oneOf(x, "NOWAIT", "SKIP LOCKED"), row, table)
+		op = statement(read+" FOR UPDATE "+oneOf(x, "NOWAIT", "SKIP LOCKED"), claim{row, accessExclusive}, locks)
 		op.noWait = true
 		if x.WeakLevels && s.level == serializable {
 			// The row is read before it is locked, and that read waits for writers. docs/sql.md lists this difference.
-			op.claims = append(op.claims, claim{resource: row.resource})
+			op.claims = append(op.claims, claim{row, share})
 		}
 		return op
 	case 3:
-		return statement(fmt.Sprintf("INSERT INTO t0 VALUES (%d, 0) ON CONFLICT (k) DO UPDATE SET v = t0.v + 1", n), table, row)
+		return statement(fmt.Sprintf("INSERT INTO t0 VALUES (%d, 0) ON CONFLICT (k) DO UPDATE SET v = t0.v + 1", n), writes, claim{row, accessExclusive})
 	case 4:
-		op = statement("UPDATE t0 SET v = v + 1 WHERE k < 2", table, claim{"row 0", true}, claim{"row 1", true})
+		op = statement("UPDATE t0 SET v = v + 1 WHERE k < 2", writes, claim{"row 0", update}, claim{"row 1", update})
 		op.blocksWhileWaiting = true
 		return op
 	case 5, 6:
-		x.inserted += 2
-		return statement(fmt.Sprintf("INSERT INTO t0 VALUES (%d, 0), (%d, 0)", x.inserted, x.inserted+1), table)
-	case 7, 8:
-		op = statement(read+" FOR UPDATE", table, row)
+		return x.insert("t0")
+	case 7:
+		return statement(read+" FOR KEY SHARE", locks, claim{row, keyShare})
+	case 8, 9:
+		op = statement(read+" FOR UPDATE", locks, claim{row, accessExclusive})
 	default:
-		op = statement(fmt.Sprintf("UPDATE t0 SET v = v + 1 WHERE k = %d", n), table, row)
+		op = statement(fmt.Sprintf("UPDATE t0 SET v = v + 1 WHERE k = %d", n), writes, claim{row, update})
 	}
 	if s.level == readCommitted { // the other levels restart after a wait, and queue again
-		op.queue = row.resource
+		op.queue = row
 	}
 	return op
 }
 
+// insert returns a statement that adds two new rows to a table.
+func (x *Test) insert(table string) operation {
+	x.inserted += 2
+	return statement(fmt.Sprintf("INSERT INTO %s (k, v) VALUES (%d, 0), (%d, 0)", table, x.inserted, x.inserted+1), claim{table, rowExclusive})
+}
+
+// tableOperation draws a LOCK TABLE. It prefers the strong modes, which cause more waits.
 func (x *Test) tableOperation(_ *session, n int) operation {
-	table := fmt.Sprint("t", n)
-	mode, isStrong := oneOf(x, "ACCESS SHARE", "ROW EXCLUSIVE"), x.chance(70)
-	if isStrong {
-		mode = oneOf(x, "SHARE", "EXCLUSIVE", "ACCESS EXCLUSIVE")
-	}
-	op := statement(fmt.Sprintf("LOCK %s IN %s MODE", table, mode), claim{table, isStrong})
+	return lockTable(n, max(x.drawMode(), x.drawMode()))
+}
+
+func (x *Test) drawMode() mode { return mode(x.rng.IntN(len(modes))) }
+
+func lockTable(n int, m mode) operation {
+	table := tableName(n)
+	op := statement(fmt.Sprintf("LOCK %s IN %s MODE", table, modes[m].name), claim{table, m})
 	op.needsBlock, op.blocksWhileWaiting = true, true
-	if mode == "ACCESS EXCLUSIVE" {
+	if m == accessExclusive {
 		op.queue = table
 	}
 	return op
 }
 
+// advisoryOperation draws a request for an advisory lock of the transaction or the session.
 func (x *Test) advisoryOperation(_ *session, n int) operation {
-	resource := fmt.Sprint("advisory lock ", n)
-	function := oneOf(x, "pg_advisory_xact_lock", "pg_advisory_lock")
-	if x.chance(25) {
-		return statement(fmt.Sprintf("SELECT %s_shared(%d)", function, n), claim{resource: resource})
-	}
-	op := statement(fmt.Sprintf("SELECT %s(%d)", function, n), claim{resource, true})
-	op.queue = resource
-	return op
+	return lockAdvisory(oneOf(x, "pg_advisory_xact_lock", "pg_advisory_lock"), n, x.chance(25))
 }
 
-// schemaChange draws a statement that runs outside of a transaction block.
-func (x *Test) schemaChange() operation {
-	sql := oneOf(x, "ALTER TABLE t0 ALTER v SET DEFAULT 1", "ALTER TABLE t1 ADD IF NOT EXISTS w INT DEFAULT 1",
-		"ALTER TABLE t1 DROP IF EXISTS w", "CREATE INDEX IF NOT EXISTS by_v ON t1 (v)", "DROP INDEX IF EXISTS by_v")
-	step := leasePoll + 2*x.commitWait // it may commit a backfill and a descriptor
-	if !x.WeakLevels {
-		step += announceAgain
+func lockAdvisory(function string, n int, isShared bool) operation {
+	resource := fmt.Sprint("advisory lock ", n)
+	if isShared {
+		return statement(fmt.Sprintf("SELECT %s_shared(%d)", function, n), claim{resource, share})
 	}
-	return operation{sql: sql, claims: []claim{{catalog, true}}, extraTime: schemaChangeSteps * step, blocksWhileWaiting: true}
+	op := statement(fmt.Sprintf("SELECT %s(%d)", function, n), claim{resource, exclusive})
+	op.queue = resource
+	return op
 }
 
 // crowdSize is well above the lowest value of the knob rpc.max_calls.
@@ -134,7 +146,13 @@ const numKeys = 2 + crowdSize
 
 func key(n int) keys.Key { return fmt.Appendf(keys.ClientStart.Clone(), "w%02d", n) }
 
-func keyClaim(n int, exclusive bool) claim { return claim{fmt.Sprint("key ", n), exclusive} }
+// keyClaim returns a claim on the nth key.
+func keyClaim(n int, isExclusive bool) claim {
+	if isExclusive {
+		return claim{fmt.Sprint("key ", n), exclusive}
+	}
+	return claim{fmt.Sprint("key ", n), share}
+}
 
 func put(n int) operation {
 	return operation{request: &kv.PutRequest{Key: key(n), Value: []byte("v")}, claims: []claim{keyClaim(n, true)}, timed: true}

@@ -91,6 +91,7 @@ func (x *Test) runOutage(t env.Task, node kv.NodeID) {
 		heal()
 		x.require(t, x.failover, x.nodeName(node)+" has not started", func() bool { return x.Cluster.ServerOf(node) != nil })
 		x.setUnavailable(0)
+		x.interceptTransports()
 		// This comes first, because requests would wake the ranges.
 		x.require(t, x.failover, "replicas have not caught up", x.CatchUp())
 		x.requireService(t, x.failover, fmt.Sprintf("the return of n%d", node))

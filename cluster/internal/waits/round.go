@@ -51,6 +51,9 @@ const (
 	pollInterval = 100 * time.Millisecond
 	// maxLogged is the number of steps that an error lists.
 	maxLogged = 150
+	// roundTripPercent is the share of rounds before which round trips are counted. The count hardly
+	// depends on chance, and its ranges make the rest of the run dearer.
+	roundTripPercent = 1
 )
 
 // Test runs rounds on one cluster.
@@ -65,6 +68,9 @@ type Test struct {
 	unavailable kv.NodeID        // 0 if all nodes are healthy
 	lockedKey   keys.Key         // of the latest batch that took a lock on user data
 	inserted    int              // the number of rows that sessions were drawn to add
+	names       int              // the number of names that schema changes have used
+	catalog     catalogWatch
+	trips       *tripCounter // nil unless a call is being measured
 	calls       int
 	events      []event
 	violation   error
@@ -79,6 +85,11 @@ type round struct {
 	disturbed         bool // a fault may have made calls fail
 	hadOutage         bool
 	ordered           bool // waiters must keep their order
+	stallsLeft        int  // commits of schema changes that may still be delayed
+	// If recordsLocks is set, the steps of all sessions start one at a time, and locks lists them.
+	recordsLocks bool
+	locks        lockHistory
+	nextArrival  sim.Time
 }
 
 // event is a line of the log. It is formatted only after a violation.
@@ -105,10 +116,17 @@ func (x *Test) Run(t env.Task) {
 	x.requireService(t, x.failover, "the start")
 	setup := x.addSession(0, x.Clients[0])
 	setup.level, setup.ending = serializable, autocommit
-	setup.steps = []step{{operation: operation{sql: schema}}}
+	setup.steps = []step{{operation: operation{sql: initialSchema()}}}
 	x.recoveredAt = x.sim.Now().Add(x.orphan) // the nodes create the system tables, and spread their leases
 	x.finishRound(t)
 	for x.violation == nil && t.Err() == nil {
+		x.interceptTransports()
+		if x.changers > 0 {
+			x.requireSettledSchema(t)
+		}
+		if !x.hadOutage && x.chance(roundTripPercent) {
+			x.requireFewRoundTrips(t)
+		}
 		if x.hadOutage {
 			x.drawInspection()
 		} else {
@@ -127,11 +145,12 @@ func (x *Test) finishRound(t env.Task) {
 		if slices.ContainsFunc(x.sessions, busy) && x.violation == nil {
 			continue
 		}
-		x.requestFaultsLeft = 0
+		x.requestFaultsLeft, x.stallsLeft = 0, 0
 		if len(x.faults) == 0 && x.sim.Now() > x.recoveredAt {
 			break
 		}
 	}
+	x.report(x.locks.check())
 	for _, name := range x.Clients {
 		x.Cluster.Start(name)
 	}

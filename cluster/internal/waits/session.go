@@ -100,6 +100,9 @@ func (x *Test) call(s *session, op operation, run func() error) error {
 	if err == nil && x.ordered {
 		x.report(x.checkOrder(&s.sessionState, now))
 	}
+	if x.recordsLocks {
+		x.locks.record(&s.sessionState, now, err != nil)
+	}
 	if err != nil && !x.isExpected(s, err) {
 		if !x.disturbed {
 			x.report(fmt.Errorf("%s: %s failed without a fault: %w", s.name, op, err))
@@ -126,10 +129,16 @@ func (x *Test) isExpected(s *session, err error) bool {
 		return kv.AsError(err).Retryable() || timedOut
 	}
 	switch sqlstate.CodeOf(err) {
-	case sqlstate.SerializationFailure, sqlstate.DeadlockDetected:
-		return true
+	case sqlstate.SerializationFailure:
+		// At READ COMMITTED, only faults and schema changes abort a transaction.
+		isReadCommitted := x.WeakLevels && s.level == readCommitted
+		return !isReadCommitted || x.disturbed || x.changers > 0
+	case sqlstate.DeadlockDetected:
+		return x.hasRival(&s.sessionState)
 	case sqlstate.LockNotAvailable:
-		return s.pending.noWait || s.lockTimeout > 0 && waited >= s.lockTimeout
+		timedOut := s.lockTimeout > 0 && waited >= s.lockTimeout
+		mayRefuse := s.pending.noWait || s.pending.mayGiveUp
+		return timedOut || mayRefuse && x.hasRival(&s.sessionState)
 	case sqlstate.QueryCanceled, sqlstate.StatementCompletionUnknown:
 		return s.statementTimeout > 0 && waited >= s.statementTimeout
 	}
@@ -139,6 +148,9 @@ func (x *Test) isExpected(s *session, err error) bool {
 // runSteps runs the session's steps until one fails.
 func (x *Test) runSteps(t env.Task, s *session, execute func(operation) error) error {
 	for _, st := range s.steps {
+		if x.recordsLocks {
+			x.awaitArrival(t, s)
+		}
 		if err := execute(st.operation); err != nil {
 			return err
 		}
@@ -147,11 +159,19 @@ func (x *Test) runSteps(t env.Task, s *session, execute func(operation) error) e
 			holds, s.expired = min(st.pause, s.idleTimeout), true
 		}
 		s.activeUntil = x.sim.Now().Add(holds)
+		x.locks.noteHolding(&s.sessionState, s.activeUntil)
 		if err := t.Sleep(st.pause); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// awaitArrival waits until the previous request of any session has reached its queue.
+func (x *Test) awaitArrival(t env.Task, s *session) {
+	s.activeUntil = max(x.sim.Now(), x.nextArrival)
+	x.nextArrival = s.activeUntil.Add(workTime)
+	_ = t.Sleep(s.activeUntil.Sub(x.sim.Now()))
 }
 
 // noDeadline is longer than any round.
@@ -184,8 +204,12 @@ func (x *Test) runKV(t env.Task, s *session, db *kv.DB) {
 	})
 }
 
-// commitOperation adds to op what a commit may wait for: clocks, and the refresh of the session's reads.
+// commitOperation adds to op what a commit may wait for: clocks, the refresh of the session's reads,
+// and its deferred writes to the catalog.
 func (x *Test) commitOperation(s *session, op operation) operation {
+	if s.changesSchema() && s.ending == commit {
+		return blockingChange(op.sql)
+	}
 	op.extraTime = x.commitWait
 	for _, st := range s.steps {
 		op.extraTime += st.extraTime
@@ -240,6 +264,9 @@ func (x *Test) runSQL(t env.Task, s *session, at Endpoint) {
 func (s *session) preamble() string {
 	sql := fmt.Sprintf("SET lock_timeout = %d; SET statement_timeout = %d; SET idle_in_transaction_session_timeout = %d; ",
 		s.lockTimeout.Milliseconds(), s.statementTimeout.Milliseconds(), s.idleTimeout.Milliseconds())
+	if s.deadlockTimeout > 0 {
+		sql += fmt.Sprintf("SET deadlock_timeout = %d; ", s.deadlockTimeout.Milliseconds())
+	}
 	switch s.ending {
 	case autocommit:
 		return sql + "SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL " + s.level
