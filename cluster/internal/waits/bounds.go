@@ -58,7 +58,6 @@ type bounds struct {
 	failover   time.Duration // to replace a failed leaseholder
 	schemaStep time.Duration // from one version of the catalog to the next
 
-	commitTrips       int  // the round trips of a commit
 	leasesDescriptors bool // the knob sql.online
 	crowdOverloads    bool // a crowd exceeds the knob rpc.max_calls
 }
@@ -99,7 +98,6 @@ func newBounds(p env.Process, maxOffset time.Duration) bounds {
 	spread := announceDelay + 2*knob("gossip.interval")
 	// A step may wait for its clock, and commit both a backfill and a descriptor.
 	b.schemaStep = spread + min(spread, leasePoll) + maxOffset + 2*b.commitWait
-	b.commitTrips = 2 // one confirms the pipelined writes
 	b.leasesDescriptors = knob("sql.online") == 1
 	b.crowdOverloads = knob("rpc.max_calls") < crowdSize
 	return b

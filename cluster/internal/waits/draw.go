@@ -56,30 +56,44 @@ func (x *Test) drawRound() {
 
 // drawFaults schedules faults of one kind, or none. Their bounds would not hold in combination.
 func (x *Test) drawFaults(scale time.Duration, outagePercent int) {
-	schedule := func(fault func(env.Task)) {
-		delay := x.uniform(scale / 2)
-		x.faults = append(x.faults, x.sim.Go("waits fault", func(t env.Task) {
-			if err := t.Sleep(delay); err == nil {
-				fault(t)
-			}
-		}))
-	}
+	delay := x.uniform(scale / 2)
 	switch n := x.rng.IntN(18); {
 	case x.chance(outagePercent):
-		x.ordered, x.hadOutage = false, true
-		// The first session is the most likely one to hold a lock.
-		node := oneOf(x, x.sessions[0].gateway, x.sessions[0].gateway, x.drawNode())
-		schedule(func(t env.Task) { x.runOutage(t, node) })
+		x.drawOutage(delay)
 	case x.changers > 0 && x.chance(40):
 		x.stallsLeft = 1 + x.rng.IntN(2)
 	case n < 8:
 		x.ordered = false
 		x.requestFault, x.requestFaultsLeft = oneOf(x, dropMessage, failAttempt, resetConnections), 1+x.rng.IntN(5)
 	case n < 11:
-		schedule(x.crashClient)
+		x.scheduleFault(delay, x.crashClient)
 	case n < 16:
-		schedule(x.changeRange)
+		x.scheduleFault(delay, x.changeRange)
 	}
+}
+
+// drawOutage schedules the outage of a node, either after a delay or at a step of one of its sessions.
+func (x *Test) drawOutage(delay time.Duration) {
+	x.ordered, x.hadOutage = false, true
+	// The first session is the most likely one to hold a lock.
+	s := x.sessions[0]
+	// A schema change holds its locks only during its call, which a drawn time would often miss.
+	if s.changesSchema() || x.chance(25) {
+		s.faultStep = x.rng.IntN(len(s.steps))
+		s.fault = func(t env.Task) { x.runOutage(t, s.gateway) }
+		return
+	}
+	node := oneOf(x, s.gateway, s.gateway, x.drawNode())
+	x.scheduleFault(delay, func(t env.Task) { x.runOutage(t, node) })
+}
+
+// scheduleFault runs a fault after a delay. The round lasts until it has returned.
+func (x *Test) scheduleFault(delay time.Duration, fault func(env.Task)) {
+	x.faults = append(x.faults, x.sim.Go("waits fault", func(t env.Task) {
+		if err := t.Sleep(delay); err == nil {
+			fault(t)
+		}
+	}))
 }
 
 // addSession schedules the start of a session, which the caller completes.

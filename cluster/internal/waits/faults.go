@@ -78,6 +78,18 @@ func (x *Test) changeRange(t env.Task) {
 	x.recoveredAt = max(x.recoveredAt, x.sim.Now().Add(x.election))
 }
 
+// leaseholdersLead reports whether each leaseholder is also the Raft leader of its range.
+func (x *Test) leaseholdersLead() bool {
+	lead := true
+	for _, n := range x.healthyNodes() {
+		x.Cluster.ServerOf(n).VisitReplicas(func(r *replica.Replica) bool {
+			lead = lead && (r.IsLeader() || !r.HoldsLease())
+			return lead
+		})
+	}
+	return lead
+}
+
 // leaseholder returns the replica that holds the lease of a key, or nil.
 func (x *Test) leaseholder(k keys.Key) (node kv.NodeID, found *replica.Replica) {
 	for _, n := range x.healthyNodes() {
@@ -136,6 +148,11 @@ func (tr transport) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout 
 	if k := ba.Span().Key; ba.Locks() && keys.TablePrefix(keys.FirstUserTable).Less(k) {
 		x.lockedKey = k.Clone()
 	}
+	if x.violation != nil {
+		// The run continues, and a livelock would make its remaining minutes expensive.
+		_ = t.Sleep(pollInterval)
+	}
+	x.versionLocked = x.versionLocked || locksVersion(ba)
 	x.stallSchemaChange(t, ba)
 	switch m := x.drawRequestFault(ba); m {
 	case dropMessage, failAttempt:

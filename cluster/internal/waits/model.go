@@ -60,6 +60,8 @@ type model struct {
 	recoveredAt sim.Time
 	// requeues are the periods in which waiters may have been missing from their queues.
 	requeues []period
+	// leasesLedAt is the latest time at which all leaseholders were Raft leaders.
+	leasesLedAt sim.Time
 	// changers is the number of sessions that change the schema.
 	changers int
 	// schemaActiveUntil is the time up to which schema changes have made progress, or were stalled.
@@ -70,6 +72,9 @@ type model struct {
 	clocksAgreeAt sim.Time
 	// stalled is set once the commit of a schema change has been delayed.
 	stalled bool
+	// versionLocked is set once a transaction has asked for a lock on the catalog's version. With weak
+	// levels, a commit without a descriptor lease does that, and then waits for a stalled change.
+	versionLocked bool
 }
 
 type period struct{ from, to sim.Time }
@@ -104,6 +109,22 @@ func mayDeadlock(states []*sessionState) bool {
 	return false
 }
 
+// successiveDeadlocks returns how many cycles may have to be resolved before a call returns. With
+// more than two waiting statements, a cycle can end by reordering a queue. The statement that has
+// moved ahead may then enter another cycle.
+func successiveDeadlocks(states []*sessionState) int {
+	statements := 0
+	for _, p := range states {
+		if p.pending != nil && p.pending.sql != "" {
+			statements++
+		}
+	}
+	if statements > 2 {
+		return 2
+	}
+	return 1
+}
+
 // deadline returns when the pending call of p must return unless something else happens, and why.
 func (m *model) deadline(p *sessionState) (sim.Time, string) {
 	c, blockers := p.pending, m.blockers(p)
@@ -116,6 +137,9 @@ func (m *model) deadline(p *sessionState) (sim.Time, string) {
 	if m.stalled {
 		// A node without a lease pushes the stalled transaction at its next attempt to take one.
 		allowed += leaseRetry
+	}
+	if m.stalled && m.versionLocked {
+		start = max(start, m.schemaActiveUntil)
 	}
 	active := start
 	var poll, firstSearch time.Duration
@@ -136,7 +160,7 @@ func (m *model) deadline(p *sessionState) (sim.Time, string) {
 	allowed += poll
 	deadline, rule := active.Add(allowed), "no session or fault is a reason to wait"
 	if mayDeadlock(blockers) {
-		deadline, rule = deadline.Add(firstSearch+m.deadlock), "any deadlock should have been broken"
+		deadline, rule = deadline.Add(firstSearch+m.deadlock*time.Duration(successiveDeadlocks(blockers))), "any deadlock should have been broken"
 	}
 	limit := func(applies bool, at sim.Time, why string) {
 		if applies && at.Add(allowed) < deadline {
@@ -171,6 +195,17 @@ func (m *model) noteSchemaStep(now sim.Time) {
 	if m.schemaStepsLeft > 0 {
 		m.schemaStepsLeft--
 		m.schemaActiveUntil = max(m.schemaActiveUntil, now)
+	}
+}
+
+// noteLeadership accounts for the leases that the allocator moves by itself. A new leaseholder cannot
+// write until the leadership has followed, which may take as long as after a transfer by the test.
+func (m *model) noteLeadership(now sim.Time, leaseholdersLead bool) {
+	if leaseholdersLead || m.leasesLedAt == 0 {
+		m.leasesLedAt = now
+	}
+	if !leaseholdersLead && now <= m.leasesLedAt.Add(m.election) {
+		m.recoveredAt = max(m.recoveredAt, now.Add(pollInterval))
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 func seconds(n int) sim.Time { return sim.Time(time.Duration(n) * time.Second) }
 
 func newModel() *model {
-	return &model{bounds: bounds{prompt: time.Second, deadlock: 3 * time.Second, disconnect: 4 * time.Second}}
+	return &model{bounds: bounds{prompt: time.Second, deadlock: 3 * time.Second, disconnect: 4 * time.Second, schemaStep: 2 * time.Second}}
 }
 
 // addHolder adds a session that holds a key until a time.
@@ -30,7 +30,7 @@ func addWaiter(m *model, since int) *sessionState {
 	return s
 }
 
-// In each case, a session asks for key 0 at time 0 and never gets it.
+// In each case, a call begins at time 0 and never returns. By default it asks for key 0.
 func TestFirstNeedlessWaitIsReported(t *testing.T) {
 	for _, c := range []struct {
 		name     string
@@ -55,6 +55,30 @@ func TestFirstNeedlessWaitIsReported(t *testing.T) {
 			waiter.held = put(1).claims
 			m.beginCall(addHolder(m, 0, 0), put(1), 0)
 		}, 4, "deadlock"},
+		{"compatible mode", func(m *model, waiter *sessionState) {
+			waiter.pending.claims = lockTable(0, rowShare).claims
+			addHolder(m, 0, 20).held = lockTable(0, share).claims
+		}, 1, "no session"},
+		{"statement beside a job", func(m *model, waiter *sessionState) {
+			waiter.pending.operation = statement("SELECT 1")
+			m.beginCall(addHolder(m, 1, 0), onlineChange("CREATE INDEX"), 0)
+		}, 1, "no session"},
+		{"job beside a transaction", func(m *model, waiter *sessionState) {
+			m.beginCall(waiter, onlineChange("CREATE INDEX"), 0)
+			addHolder(m, 1, 20).held = statement("SELECT 1").claims
+		}, 23, "no session"},
+		{"endless job", func(m *model, waiter *sessionState) {
+			m.beginCall(waiter, onlineChange("CREATE INDEX"), 0)
+			for i := range 20 {
+				m.noteSchemaStep(seconds(1 + i))
+			}
+		}, schemaChangeSteps + 3, "no session"},
+		{"leadership that never follows the lease", func(m *model, _ *sessionState) {
+			m.election = 4 * time.Second
+			for i := range 20 {
+				m.noteLeadership(seconds(1+i), false)
+			}
+		}, 6, "no session"},
 		{"NOWAIT", func(m *model, waiter *sessionState) {
 			addHolder(m, 0, 20)
 			waiter.pending.noWait = true

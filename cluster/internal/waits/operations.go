@@ -15,7 +15,7 @@ type operation struct {
 	request kv.Request
 	name    string // if it is neither
 	claims  []claim
-	// awaits are further claims whose holders it may wait for, but which block nobody.
+	// awaits are further claims whose holders it may wait for, but which block no other call.
 	awaits []claim
 	// keepsNoLock is set if its claims end when it returns.
 	keepsNoLock bool

@@ -140,6 +140,7 @@ func (x *Test) Run(t env.Task) {
 func (x *Test) finishRound(t env.Task) {
 	busy := func(s *session) bool { return !s.done || s.pending != nil || x.sim.Now() < s.activeUntil }
 	for t.Sleep(pollInterval) == nil {
+		x.noteLeadership(x.sim.Now(), x.leaseholdersLead())
 		x.report(x.check(x.sim.Now()))
 		x.faults = slices.DeleteFunc(x.faults, env.Task.Done)
 		if slices.ContainsFunc(x.sessions, busy) && x.violation == nil {

@@ -15,6 +15,8 @@ const (
 	// tripAttempts is how often a batch is measured. Stale caches and lease changes add round trips
 	// to single attempts, so only the best one counts.
 	tripAttempts = 4
+	// commitTrips are the round trips of a commit. Without parallel commits, it first confirms the writes.
+	commitTrips = 2
 	// minTrip is added to each measured request, so that a local one does not return before the
 	// others of its batch have been sent.
 	minTrip = 10 * time.Millisecond
@@ -101,7 +103,7 @@ func (x *Test) requireFewRoundTrips(t env.Task) {
 func (x *Test) checkRoundTrips(t env.Task, db *kv.DB, batch wideBatch, inTxn bool) error {
 	allowed := 1
 	if batch.writes {
-		allowed += x.commitTrips
+		allowed += commitTrips
 	}
 	var err error
 	for range tripAttempts {

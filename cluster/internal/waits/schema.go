@@ -109,7 +109,7 @@ func (x *Test) drawSchemaChanges() (scale time.Duration) {
 	job, atomic := changeGenerator((*Test).jobChange), changeGenerator((*Test).atomicChange)
 	changers := min(oneOf(x, 1, 1, 2, numTables-1), len(x.Clients)-1)
 	tables := oneOf(x, 1, changers)
-	sameGateway, script := x.chance(60), oneOf(x, [][]changeGenerator{{job}, {job}, {atomic, job}, nil}...)
+	sameGateway, script := x.chance(60), oneOf(x, [][]changeGenerator{{job}, {job}, {atomic, job}, {atomic, atomic}, nil}...)
 	for i, name := range x.Clients[:changers] {
 		s := x.addSession(x.duration(scale/4), name)
 		x.configureSQL(s, scale)
@@ -156,11 +156,22 @@ type catalogWatch struct {
 // versionTable is the ID of the system table with the catalog's version.
 const versionTable = 1
 
+// usesVersion reports whether a request addresses the catalog's version.
+func usesVersion(request kv.Request) bool {
+	k := request.Span().Key
+	return k.HasPrefix(keys.TablePrefix(versionTable)) && strings.Contains(string(k), "version")
+}
+
+// locksVersion reports whether a batch locks the catalog's version without raising it.
+func locksVersion(ba *kv.BatchRequest) bool {
+	readsVersion := func(r kv.Request) bool { return r.Method() == kv.Get && usesVersion(r) }
+	return ba.Locks() && slices.ContainsFunc(ba.Requests, readsVersion)
+}
+
 // watchCatalog notes whether a successful batch has read or raised the catalog's version.
 func (x *Test) watchCatalog(ba *kv.BatchRequest, br *kv.BatchResponse) {
 	for i, request := range ba.Requests {
-		k := request.Span().Key
-		if !k.HasPrefix(keys.TablePrefix(versionTable)) || !strings.Contains(string(k), "version") {
+		if !usesVersion(request) {
 			continue
 		}
 		raised, ok := br.Responses[i].(*kv.IncrementResponse)

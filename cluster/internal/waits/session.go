@@ -47,6 +47,9 @@ type session struct {
 	idleTimeout time.Duration
 	steps       []step
 	ending      ending
+	// fault, unless it is nil, begins soon after the start of the step with the index faultStep.
+	fault     func(env.Task)
+	faultStep int
 
 	task    env.Task // nil before its start
 	expired bool     // a pause has come close to idleTimeout
@@ -145,9 +148,12 @@ func (x *Test) isExpected(s *session, err error) bool {
 	return false
 }
 
-// runSteps runs the session's steps until one fails.
+// runSteps runs the session's steps until one fails, and starts its fault.
 func (x *Test) runSteps(t env.Task, s *session, execute func(operation) error) error {
-	for _, st := range s.steps {
+	for i, st := range s.steps {
+		if s.fault != nil && i == s.faultStep {
+			x.scheduleFault(x.duration(time.Second), s.fault)
+		}
 		if x.recordsLocks {
 			x.awaitArrival(t, s)
 		}
