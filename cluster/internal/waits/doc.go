@@ -22,7 +22,8 @@
 //   - The locks of a finished, idle or disconnected session, or of a failed gateway, become free in time.
 //   - A deadlock is broken in time. Among table and advisory locks, a request fails only if it is
 //     still in a cycle of holders, and passes a conflicting waiter only to resolve another cycle.
-//   - Reads and writes do not wait for a job, even if its commit stalls.
+//   - Reads and writes do not wait for a job, even if its commit stalls, unless they bypass the
+//     descriptor lease.
 //   - Each step of a schema change follows the last one within the time that gossip needs.
 //   - Interrupted jobs end, and gateways get descriptor leases again.
 //   - A batch without limits takes one round trip, however many ranges it spans.

@@ -152,7 +152,7 @@ func (tr transport) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout 
 		// The run continues, and a livelock would make its remaining minutes expensive.
 		_ = t.Sleep(pollInterval)
 	}
-	x.versionLocked = x.versionLocked || locksVersion(ba)
+	x.bypassesLease = x.bypassesLease || locksVersion(ba)
 	x.stallSchemaChange(t, ba)
 	switch m := x.drawRequestFault(ba); m {
 	case dropMessage, failAttempt:

@@ -72,9 +72,9 @@ type model struct {
 	clocksAgreeAt sim.Time
 	// stalled is set once the commit of a schema change has been delayed.
 	stalled bool
-	// versionLocked is set once a transaction has asked for a lock on the catalog's version. With weak
-	// levels, a commit without a descriptor lease does that, and then waits for a stalled change.
-	versionLocked bool
+	// bypassesLease is set once a transaction may depend on the catalog's version itself, and so may wait
+	// for a stalled change. It has renewed its snapshot, or has locked the version to commit without a lease.
+	bypassesLease bool
 }
 
 type period struct{ from, to sim.Time }
@@ -138,7 +138,7 @@ func (m *model) deadline(p *sessionState) (sim.Time, string) {
 		// A node without a lease pushes the stalled transaction at its next attempt to take one.
 		allowed += leaseRetry
 	}
-	if m.stalled && m.versionLocked {
+	if m.stalled && m.bypassesLease {
 		start = max(start, m.schemaActiveUntil)
 	}
 	active := start
@@ -265,6 +265,7 @@ func (m *model) beginCall(p *sessionState, op operation, now sim.Time) {
 	p.pending = &call{operation: op, began: now, checkAt: now.Add(m.prompt)}
 	p.activeUntil = now
 	p.mayHandOver = p.mayHandOver || op.blocksWhileWaiting
+	m.bypassesLease = m.bypassesLease || op.renewsSnapshot
 	if op.changesSchema {
 		m.schemaStepsLeft += schemaChangeSteps
 	}

@@ -79,6 +79,13 @@ func TestFirstNeedlessWaitIsReported(t *testing.T) {
 				m.noteLeadership(seconds(1+i), false)
 			}
 		}, 6, "no session"},
+		{"stalled change", func(m *model, _ *sessionState) {
+			m.stalled, m.schemaActiveUntil = true, seconds(5)
+		}, 2, "no session"},
+		{"stalled change and a renewed snapshot", func(m *model, waiter *sessionState) {
+			m.stalled, m.schemaActiveUntil = true, seconds(5)
+			m.beginCall(waiter, lockAdvisory("pg_advisory_lock", 0, false), 0)
+		}, 7, "no session"},
 		{"NOWAIT", func(m *model, waiter *sessionState) {
 			addHolder(m, 0, 20)
 			waiter.pending.noWait = true

@@ -21,6 +21,9 @@ type operation struct {
 	keepsNoLock bool
 	// changesSchema is set if it writes to the catalog.
 	changesSchema bool
+	// renewsSnapshot is set if its transaction may afterwards read the newest catalog, in order to see
+	// what the previous holder of the lock has committed.
+	renewsSnapshot bool
 	// mayGiveUp is set if it may fail instead of waiting, to avoid a deadlock.
 	mayGiveUp bool
 	// extraTime is the time that it may take beyond bounds.prompt while nothing blocks it.
@@ -116,7 +119,7 @@ func (x *Test) drawMode() mode { return mode(x.rng.IntN(len(modes))) }
 func lockTable(n int, m mode) operation {
 	table := tableName(n)
 	op := statement(fmt.Sprintf("LOCK %s IN %s MODE", table, modes[m].name), claim{table, m})
-	op.needsBlock, op.blocksWhileWaiting = true, true
+	op.needsBlock, op.blocksWhileWaiting, op.renewsSnapshot = true, true, true
 	if m == accessExclusive {
 		op.queue = table
 	}
@@ -130,11 +133,12 @@ func (x *Test) advisoryOperation(_ *session, n int) operation {
 
 func lockAdvisory(function string, n int, isShared bool) operation {
 	resource := fmt.Sprint("advisory lock ", n)
+	m, queue := exclusive, resource
 	if isShared {
-		return statement(fmt.Sprintf("SELECT %s_shared(%d)", function, n), claim{resource, share})
+		function, m, queue = function+"_shared", share, ""
 	}
-	op := statement(fmt.Sprintf("SELECT %s(%d)", function, n), claim{resource, exclusive})
-	op.queue = resource
+	op := statement(fmt.Sprintf("SELECT %s(%d)", function, n), claim{resource, m})
+	op.queue, op.renewsSnapshot = queue, true
 	return op
 }
 
