@@ -236,8 +236,8 @@ func CommonType(what string, list ...*types.Type) (*types.Type, error) {
 	return t, nil
 }
 
-// Coerce converts e to t if its type is another one, or fails with 42804 where that is not allowed. Constants are converted at once, so that a
-// literal of unknown type takes the form that the context asks for, unless the result depends on the session.
+// Coerce returns e converted to t, or the error 42804 if that is not allowed. It converts constants at
+// once, unless the result depends on the session or its dialect.
 func Coerce(e scalar.Expr, t *types.Type, kind types.CastKind) (scalar.Expr, error) {
 	from := e.Type()
 	if types.Equal(from, t) || t.Family == types.AnyFamily {
@@ -270,16 +270,7 @@ func Coerce(e scalar.Expr, t *types.Type, kind types.CastKind) (scalar.Expr, err
 			}
 			return cast, nil
 		}
-		d, err := types.Cast(e.Value, cast.X.Type(), t, nil, kind)
-		if err != nil {
-			return nil, err
-		}
-		if t.Precision > 0 || t.Elem != nil && (t.Elem.Precision > 0 || t.Elem.Family == types.OIDFamily) {
-			if _, err := types.Cast(e.Value, cast.X.Type(), t, &types.Format{Postgres: true}, kind); err != nil {
-				return cast, nil // the dialect decides whether an infinity or a negative OID fits
-			}
-		}
-		return &scalar.Const{Value: d, Typ: t}, nil
+		return foldCast(cast, e.Value)
 	case *scalar.Tuple:
 		if t.Family == types.TupleFamily && len(t.Fields) == len(e.Items) {
 			if t.CompositeID() != 0 {
@@ -292,6 +283,21 @@ func Coerce(e scalar.Expr, t *types.Type, kind types.CastKind) (scalar.Expr, err
 		if t.Family == types.ArrayFamily && t.Elem != nil && (kind != types.Assignment || from.Elem.Family == types.UnknownFamily) {
 			return coerceItems(e, t, kind)
 		}
+	}
+	return cast, nil
+}
+
+// strictFormat is like a nil format, but refuses the input that PostgreSQL refuses.
+var strictFormat = types.Format{Postgres: true, ExtraFloat: 1}
+
+// foldCast returns the result of an immutable cast of a constant. If only one dialect accepts the
+// value, it returns the cast itself, so that the session decides.
+func foldCast(cast *scalar.Cast, value types.Datum) (scalar.Expr, error) {
+	if d, err := types.Cast(value, cast.X.Type(), cast.Typ, &strictFormat, cast.Kind); err == nil {
+		return &scalar.Const{Value: d, Typ: cast.Typ}, nil
+	}
+	if _, err := types.Cast(value, cast.X.Type(), cast.Typ, nil, cast.Kind); err != nil {
+		return nil, err
 	}
 	return cast, nil
 }
