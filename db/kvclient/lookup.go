@@ -9,9 +9,8 @@ import (
 	"simulacrum/sim/env"
 )
 
-// lookup finds the range that holds the beginning of the op's span (or its end, if
-// it is to be found from below), in the cache or in meta2. fresh says that it was
-// read for this call.
+// lookup returns the range at the start of the op's span, or at its end if o.below is set. fresh
+// reports whether this call has read it from the meta ranges, and not only from the cache.
 func (o *op) lookup() (e *entry, fresh bool, err *kv.Error) {
 	for {
 		if e := o.cached(); e != nil {
@@ -20,6 +19,7 @@ func (o *op) lookup() (e *entry, fresh bool, err *kv.Error) {
 		if err := o.expired(); err != nil {
 			return nil, false, err
 		}
+		o.behind = nil // of an earlier read
 		err := o.read()
 		if err != nil && !err.Refused() && err.Kind != kv.Ambiguous {
 			return nil, false, err
@@ -192,7 +192,9 @@ func (o *op) readMeta(s keys.Span) *kv.Error {
 				r.p.Log("descriptor at %s: %v", row.Key, err)
 				continue
 			}
-			if !r.insert(d) && o.wants(d) {
+			// Later records can also claim the key, if they are outdated. They are older than the first,
+			// and the range may have left their replicas.
+			if !r.insert(d) && o.wants(d) && o.behind == nil {
 				r.p.Probe(ProbeBehind)
 				o.behind = &entry{desc: r.cache.gap(d, o.span, o.below)}
 			}
