@@ -14,7 +14,7 @@ import (
 // The kinds of violations of coordinators.
 const (
 	needlessRestart = "a transaction without a conflict has failed"
-	missedConflict  = "a transaction has committed above a write to what it has read"
+	missedConflict  = "a transaction has committed above a write to its read set"
 	forgottenLock   = "the end of a transaction omits one of its locks"
 	wrongOrder      = "a transaction can miss what an acknowledged one has read or written"
 )

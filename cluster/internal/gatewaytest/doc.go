@@ -13,7 +13,7 @@
 // CheckCoordinators runs transactions with drawn options, one after another, on gateways whose clocks
 // differ. Meanwhile others write, pushes occur, the lease moves and the timestamp oracle fails.
 //
-//   - A transaction restarts only for a cause: a write to what it has read, or a new lease before it
+//   - A transaction restarts only for a cause: a write to its read set, or a new lease before it
 //     has a record.
 //   - A serializable transaction does not commit above such a write, and a commit lists all locks.
 //   - A transaction is ordered after those that were acknowledged before it began.

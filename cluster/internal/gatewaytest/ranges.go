@@ -114,7 +114,7 @@ func (l *layout) commit(old []*modelRange, next ...*kv.RangeDescriptor) bool {
 	return true
 }
 
-// apply tells a store of a new descriptor. A replica that has been removed may never learn of that.
+// apply notifies a store of a new descriptor. A replica that has been removed may never learn of that.
 func (l *layout) apply(n *node, d *kv.RangeDescriptor) {
 	if !n.isMemberOf(d) && l.chance(l.leftOverRate) {
 		return
