@@ -41,16 +41,35 @@ func (ev *evaluation) heartbeatTxn(q *kv.HeartbeatTxnRequest) (kv.Response, erro
 	return &kv.HeartbeatTxnResponse{}, nil
 }
 
+// belongsToStagedCommit reports whether the record is staging, and the batch may be another attempt of the
+// same commit. A coordinator that has given that commit up sends a higher timestamp or epoch.
+func (ev *evaluation) belongsToStagedCommit(rec *kv.Txn) bool {
+	if rec == nil || rec.Status != kv.Staging {
+		return false
+	}
+	sent := ev.in.Batch.Txn
+	return rec.Epoch == sent.Epoch && sent.WriteTS.LessEq(rec.WriteTS)
+}
+
+// checkStagedTimestamp returns an error if a commit would move one that may have been acknowledged. Attempts
+// of one commit differ if the router has divided them differently: the undivided one is explicit, and
+// may have been forwarded.
+func (ev *evaluation) checkStagedTimestamp(q *kv.EndTxnRequest, rec *kv.Txn) *kv.Error {
+	if ev.belongsToStagedCommit(rec) && rec.WriteTS.Less(ev.Txn.WriteTS) && !ev.isStagedAlready(q, rec) {
+		return kv.RetryError(kv.RetrySerializable, "staged at %s, written at %s", rec.WriteTS, ev.Txn.WriteTS)
+	}
+	return nil
+}
+
 // isStagedAlready reports whether a parallel commit is a copy of the one that wrote the record. The
 // writes of a copy may have been forwarded. It must not move the record, because the commit may have been
 // acknowledged, and later reads must see it.
 func (ev *evaluation) isStagedAlready(q *kv.EndTxnRequest, rec *kv.Txn) bool {
-	sent := ev.in.Batch.Txn
-	return rec != nil && rec.Status == kv.Staging && rec.Epoch == sent.Epoch && sent.WriteTS.LessEq(rec.WriteTS) &&
+	return ev.belongsToStagedCommit(rec) &&
 		slices.EqualFunc(rec.InFlight, q.InFlight, func(a, b kv.SequencedWrite) bool { return a.Sequence == b.Sequence && a.Key.Equal(b.Key) })
 }
 
-// endTxn commits, stages or rolls back a transaction. A copy of a parallel commit changes nothing.
+// endTxn commits, stages or rolls back a transaction. No late attempt of a parallel commit changes its timestamp.
 func (ev *evaluation) endTxn(q *kv.EndTxnRequest) (kv.Response, error) {
 	if ev.onePhase {
 		return ev.endOnePhase(q)
@@ -75,6 +94,9 @@ func (ev *evaluation) endTxn(q *kv.EndTxnRequest) (kv.Response, error) {
 		txn.WriteTS = txn.WriteTS.Forward(rec.WriteTS)
 	}
 	if e := ev.mayCommit(q); e != nil {
+		return nil, e
+	}
+	if e := ev.checkStagedTimestamp(q, rec); e != nil {
 		return nil, e
 	}
 	if len(q.InFlight) > 0 {

@@ -8,7 +8,7 @@
 // The model of evaluation makes one pass and always writes intents, so a retry on the server and a
 // one-phase commit must have the same result as the plain path. Its rules for transaction records
 // restate the database's, so they detect a change but not a flaw of the protocol; that is left to
-// package adversary. Commit triggers and counters are not modelled.
+// package adversary. Counters, and commit triggers that succeed, are not modelled.
 //
 // The tests of the concurrency manager and the Raft log draw limits of a few entries, so that
 // eviction is common. No waiting push returns in the former, so a request that misses its wake-up stays

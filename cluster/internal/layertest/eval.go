@@ -72,7 +72,10 @@ func (x *Evaluation) newHistory(t env.Task, e env.Env, rng *rand.Rand) *evalHist
 	}
 	r.replica = fakeReplica{
 		process: quietProcess{Process: e}, engine: x.engine, expiration: evalExpiration / 2 << rng.IntN(3),
-		desc: kv.RangeDescriptor{RangeID: evalRange, StartKey: r.span.Key, EndKey: r.span.EndKey},
+		desc: kv.RangeDescriptor{
+			RangeID: evalRange, StartKey: r.span.Key, EndKey: r.span.EndKey,
+			Replicas: []kv.ReplicaDescriptor{{NodeID: evalNode, StoreID: 1, ReplicaID: 1}}, NextReplicaID: 2,
+		},
 	}
 	r.replica.clock = hlc.NewClock(&r.replica.process, evalMaxOffset)
 	r.tick()

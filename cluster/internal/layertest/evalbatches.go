@@ -187,6 +187,7 @@ func (r *evalHistory) sendInTxn() {
 	r.sendAs(n, r.txnBatch(n, 1+r.draw(3, "requests")))
 }
 
+// sendEnd sends a rollback, or a commit that may be parallel or have a trigger.
 func (r *evalHistory) sendEnd() {
 	n := r.draw(len(r.txns), "txn")
 	end := &kv.EndTxnRequest{Key: r.txns[n].Key, Commit: !r.chance(4), Deadline: r.optionalTime(4), Poison: r.chance(2), LockSpans: r.lockSpans()}
@@ -198,6 +199,8 @@ func (r *evalHistory) sendEnd() {
 	if end.Commit && r.chance(3) {
 		r.seqs[n]++
 		end.InFlight = []kv.SequencedWrite{{Key: keys.Key(rightKey), Sequence: r.seqs[n]}}
+	} else if end.Commit && r.txns[n].Status != kv.Staging && r.chance(12) {
+		end.Trigger = r.refusedTrigger()
 	}
 	ba.Requests = append(ba.Requests, end)
 	r.sendAs(n, ba)

@@ -53,7 +53,7 @@ func (all *promises) observe(ba *kv.BatchRequest, responses []kv.Response, txn *
 	for i := 0; i < len(responses) && err == nil; i++ {
 		switch q := ba.Requests[i].(type) {
 		case *kv.EndTxnRequest:
-			err = all.of(&ba.Txn.TxnMeta).ended(q, responses[i].(*kv.EndTxnResponse), txn)
+			err = all.of(&ba.Txn.TxnMeta).ended(q, ba.Txn.WriteTS, responses[i].(*kv.EndTxnResponse), txn)
 		case *kv.PushTxnRequest:
 			p, pushee := all.of(&q.Pushee), &responses[i].(*kv.PushTxnResponse).Pushee
 			err = p.reportedToOthers(pushee)
@@ -75,10 +75,12 @@ func (all *promises) observe(ba *kv.BatchRequest, responses []kv.Response, txn *
 	return err
 }
 
-// ended checks the response to a commit or a rollback.
-func (p *txnPromises) ended(q *kv.EndTxnRequest, response *kv.EndTxnResponse, txn *kv.Txn) error {
-	if q.Commit && q != p.stagedBy {
-		p.stagedBy = nil // the coordinator has made another attempt, and this is no copy
+// ended checks the response to a commit or a rollback, which was sent with the timestamp sentAt.
+func (p *txnPromises) ended(q *kv.EndTxnRequest, sentAt hlc.Timestamp, response *kv.EndTxnResponse, txn *kv.Txn) error {
+	if q.Commit && q != p.stagedBy && p.staged.ts.Less(sentAt) {
+		// The coordinator has given the commit up. A different request alone does not show that, because
+		// a router may divide each attempt differently.
+		p.stagedBy = nil
 	}
 	if response.Undone && !p.committedAt.IsEmpty() {
 		return fmt.Errorf("a response reports that the commit at %v is undone", p.committedAt)

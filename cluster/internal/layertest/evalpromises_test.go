@@ -30,6 +30,9 @@ func TestPromisesToClients(t *testing.T) {
 	}
 	first, retry := &kv.EndTxnRequest{Commit: true}, &kv.EndTxnRequest{Commit: true}
 	stage, commit, abort := end(first, txn(kv.Staging, 5)), end(first, txn(kv.Committed, 5)), push(txn(kv.Aborted, 5))
+	forwarded := func(p *promises) error {
+		return p[1].ended(retry, hlc.Timestamp{Wall: 5}, &kv.EndTxnResponse{}, txn(kv.Committed, 6))
+	}
 	for _, tc := range []struct {
 		name           string
 		earlier, later exchange
@@ -37,6 +40,7 @@ func TestPromisesToClients(t *testing.T) {
 	}{
 		{"push aborts a staged commit", stage, abort, "may have been acknowledged"},
 		{"copy moves a staged commit", stage, end(first, txn(kv.Staging, 6)), "may have been acknowledged"},
+		{"undivided attempt moves it", stage, forwarded, "may have been acknowledged"},
 		{"retry moves it", stage, end(retry, txn(kv.Staging, 6)), ""},
 		{"recovery refutes it", stage, refute(5), ""},
 		{"recovery of another attempt", stage, refute(4), "may have been acknowledged"},

@@ -106,6 +106,7 @@ func (p *prediction) heartbeat(q *kv.HeartbeatTxnRequest) *kv.Error {
 	return nil
 }
 
+// end predicts a commit or a rollback.
 func (p *prediction) end(q *kv.EndTxnRequest, actual kv.Response) (kv.Response, *kv.Error) {
 	old, exists := p.lookup(p.txn.TxnMeta)
 	if old.Status == kv.Committed || old.Status != kv.Aborted && old.Epoch > p.txn.Epoch {
@@ -120,12 +121,20 @@ func (p *prediction) end(q *kv.EndTxnRequest, actual kv.Response) (kv.Response, 
 	if err := p.checkCommit(q, old, exists); err != nil {
 		return nil, err
 	}
+	sentAbove := old.WriteTS.Less(p.in.Batch.Txn.WriteTS)
+	isStaged := old.Status == kv.Staging && old.Epoch == p.txn.Epoch && !sentAbove
+	isCopy := isStaged && reflect.DeepEqual(old.InFlight, q.InFlight)
+	if isStaged && !isCopy && old.WriteTS != p.txn.WriteTS {
+		return nil, kv.RetryError(kv.RetrySerializable, "")
+	}
+	if q.Trigger != nil {
+		return nil, refusal(kv.BadRequest) // see refusedTrigger
+	}
 	if len(q.InFlight) > 0 {
 		t := recordOf(p.txn)
 		p.txn.Status, t.Status, t.InFlight, t.LockSpans = kv.Staging, kv.Staging, q.InFlight, q.LockSpans
-		sentAbove := old.WriteTS.Less(p.in.Batch.Txn.WriteTS)
-		if old.Status == kv.Staging && old.Epoch == t.Epoch && !sentAbove && reflect.DeepEqual(old.InFlight, t.InFlight) {
-			return &kv.EndTxnResponse{StagingTS: old.WriteTS}, nil // a copy
+		if isCopy {
+			return &kv.EndTxnResponse{StagingTS: old.WriteTS}, nil
 		}
 		p.publish(t, true, kv.TxnID{})
 		return &kv.EndTxnResponse{StagingTS: t.WriteTS}, nil

@@ -86,7 +86,7 @@ func (r *fakeReplica) TxnExpiration() time.Duration      { return r.expiration }
 
 func (r *fakeReplica) HandleQuery(*concurrency.Ticket, *kv.Txn) bool { return false }
 func (r *fakeReplica) Dependents(keys.TxnID) []keys.TxnID            { return nil }
-func (r *fakeReplica) CheckChange(*kv.RangeDescriptor) error         { return errors.ErrUnsupported }
+func (r *fakeReplica) CheckChange(*kv.RangeDescriptor) error         { return nil }
 
 func (r *fakeReplica) RightSide(*kv.MergeTrigger) (batcheval.RightSide, error) {
 	return batcheval.RightSide{}, errors.ErrUnsupported

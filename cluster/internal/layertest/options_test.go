@@ -119,11 +119,13 @@ func TestEvaluationDrawsEveryOption(t *testing.T) {
 			"Header.Patient Header.RangeID Header.RecordFirst Txn.CommitWait Txn.Name",
 		"they need a sequencer, which the scenario coordinator has": "Input.Ticket QueryWaiters Header.LockTimeout Header.Waited Txn.DeadlockTimeout " +
 			"PushTxnRequest.DetectsDeadlocks PushTxnRequest.PusherIsActive PushTxnRequest.WaitsAt QueryTxnRequest.KnownWaiting QueryTxnRequest.WaitForUpdate",
-		"the model has one range; the scenario replication changes ranges": "EndTxnRequest.Trigger GCRequest.Key GCRequest.EndKey SequencedWrite.Key",
-		"not modelled; the scenario mvcc checks the history of rows":       "GetRequest.Row",
-		"not modelled; the workload sequence uses counters":                "Input.Counters Counter",
-		"only records and responses have them":                             "Txn.InFlight Txn.LockSpans KeyValue.Timestamp LockIntent",
-		"each input needs it":                                              "Input.Batch",
+		"the model has one range; the scenario replication changes ranges": "GCRequest.Key GCRequest.EndKey SequencedWrite.Key",
+		"they matter to triggers that succeed, as in the scenario replication": "MergeTrigger.Subsumed RangeDescriptor.NextReplicaID RangeDescriptor.Replicas " +
+			"ReplicaDescriptor.NodeID ReplicaDescriptor.ReplicaID ReplicaDescriptor.StoreID ReplicaDescriptor.Type Learner NonVoter VoterDemoting VoterIncoming VoterOutgoing",
+		"not modelled; the scenario mvcc checks the history of rows": "GetRequest.Row",
+		"not modelled; the workload sequence uses counters":          "Input.Counters Counter",
+		"only records and responses have them":                       "Txn.InFlight Txn.LockSpans KeyValue.Timestamp LockIntent",
+		"each input needs it":                                        "Input.Batch",
 	})
 }
 
