@@ -54,14 +54,7 @@ func (x *Test) runClient(t env.Task, s *server.Server) {
 	o := oneOf(x, x.levels...)
 	o.CommitWait = x.chance(2)
 	c := x.begin(t, s, o)
-	for n := 1; ; n++ {
-		err := c.runAttempt()
-		if err == nil || n == maxAttempts || !kv.AsError(err).Retryable() || c.tx.Restart(t) != nil {
-			break
-		}
-		c.startAttempt()
-	}
-	c.tx.Rollback(t)
+	c.runAttempts()
 	if batches := c.attempt.batches; len(batches) > 0 && x.chance(15) {
 		if b := oneOf(x, batches...); len(b.requests) > 0 && !b.readTS.IsEmpty() {
 			x.writeInPast(t, s, x.keyNear(target{batch: &kv.BatchRequest{Requests: b.requests}}), b.readTS)
@@ -98,6 +91,21 @@ func (c *client) startAttempt() {
 	if c.savepoints, c.cursor = nil, nil; c.visible != allBatches {
 		c.visible = 0
 	}
+}
+
+// runAttempts runs the transaction until it ends, or has used up its attempts.
+func (c *client) runAttempts() {
+	for n := 1; ; n++ {
+		err := c.runAttempt()
+		if err == nil || n == maxAttempts || !kv.AsError(err).Retryable() {
+			break
+		}
+		if c.tx.Restart(c.task) != nil {
+			break
+		}
+		c.startAttempt()
+	}
+	c.tx.Rollback(c.task)
 }
 
 func (c *client) runAttempt() error {

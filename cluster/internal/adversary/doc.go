@@ -7,10 +7,11 @@
 //	moves.go                 what happens meanwhile: a conflict, a split, a lost message, a crash
 //	lag.go, interrupt.go     moves of several steps: a lagging follower, one range operation within another
 //	late.go                  late copies of requests, and timestamps ahead of the clock
+//	solo.go                  rounds without contention, in which all copies arrive at one step
 //	model.go                 replays each attempt on the versions that the Raft logs have committed
 //
 // A round draws its keys, calls and moves, and makes only a few moves. All faults then heal, and every
-// client must finish.
+// client must finish. On a single node, each round also runs the histories of package gatewaytest.
 //
 // Fault model: messages are delayed, lost and repeated, nodes crash and lose power, and clocks step
 // within the maximum offset. No other faults may be injected, because they could stall a round.

@@ -46,8 +46,8 @@ func (x *Test) favorParallelCommits() {
 	}
 }
 
-// sendBlockedBatch sends a request that fails at a lock, which is then released. The transaction
-// continues without the request, but a late copy of it can succeed.
+// sendBlockedBatch sends a batch that fails at a lock, which is then released. The transaction
+// continues without the batch, but a late copy of it can succeed.
 func (c *client) sendBlockedBatch() error {
 	k, noWait := c.drawKey(), kv.Header{WaitPolicy: kv.WaitError}
 	blocker := c.begin(c.task, c.gateway, kv.TxnOptions{})
@@ -61,7 +61,31 @@ func (c *client) sendBlockedBatch() error {
 		blocker.tx.Rollback(t)
 	})
 	q := oneOf(c.Test, c.newPut(k), oneOf(c.Test, c.requests...)(c.Test, k))
-	return c.send(c.tx, &batch{header: noWait, requests: []kv.Request{q}, visible: c.visible})
+	return c.send(c.tx, &batch{header: noWait, requests: c.accompany(q), visible: c.visible})
+}
+
+// sendUnmetCondition is like sendBlockedBatch with a condition that another client then fulfils.
+func (c *client) sendUnmetCondition() error {
+	q := &kv.ConditionalPutRequest{Key: c.drawKey(), Value: c.newValue(), Expected: c.newValue(), ExpectedExists: true}
+	err := c.send(c.tx, &batch{requests: c.accompany(q), visible: c.visible})
+	c.sendPlain(c.task, c.gateway, kv.Header{WaitPolicy: kv.WaitError}, &kv.PutRequest{Key: q.Key, Value: q.Expected})
+	return err
+}
+
+// accompany returns a batch with a request that will fail, and with writes that fail only because of it.
+func (x *Test) accompany(failing kv.Request) []kv.Request {
+	var requests []kv.Request
+	for _, k := range x.keys {
+		if !failing.Span().ContainsKey(k) && x.chance(50) {
+			requests = append(requests, x.newPut(k))
+		}
+	}
+	return slices.Insert(requests, x.rng.IntN(len(requests)+1), failing)
+}
+
+// sendWrite sends a write that can be pipelined.
+func (c *client) sendWrite() error {
+	return c.send(c.tx, &batch{requests: []kv.Request{c.newPut(c.drawKey())}, visible: c.visible})
 }
 
 func (x *Test) newPut(k keys.Key) kv.Request { return &kv.PutRequest{Key: k, Value: x.newValue()} }

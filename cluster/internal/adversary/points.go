@@ -179,11 +179,14 @@ func (x *Test) interceptTransports() {
 var errLost = errors.New("lost by the adversary")
 
 // Send implements kvclient.Transport. Routers repeat a batch after an error, so a lost response and a
-// late request also cause replays.
+// late request also cause replays. The transaction of a solo round has faults of its own.
 func (tr *transport) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout time.Duration) (*kv.BatchResponse, error) {
 	x := tr.x
 	if k, _ := keys.Addr(ba.Requests[0].Span().Key); k.Less(keys.ClientStart) && !k.Less(keys.Meta2End) {
 		return tr.Transport.Send(t, to, ba, timeout) // of liveness or SQL
+	}
+	if x.solo.owns(ba) {
+		return x.solo.intercept(t, lateCopy{target{to, ba.RangeID, ba}, tr, timeout})
 	}
 	p, at, lost := point{otherBatch, "before", batchKind(ba)}, target{to, ba.RangeID, ba}, false
 	if end := ba.EndTxn(); end != nil && end.Commit || ba.Txn != nil && x.model.committing(ba.Txn.ID) {

@@ -10,6 +10,7 @@ import (
 
 	"simulacrum/checker/history"
 	"simulacrum/cluster/internal/forced"
+	"simulacrum/cluster/internal/gatewaytest"
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
@@ -117,7 +118,9 @@ type round struct {
 	lagged     bool // a follower has missed changes of its range
 	readsAhead bool // each move follows a call of readAhead
 
-	commitsInParallel bool // see favorParallelCommits
+	commitsInParallel bool     // see favorParallelCommits
+	isSolo            bool     // see runSoloRound
+	solo              *soloTxn // nil between the transactions of such a round
 }
 
 // step is a line of the log. It is formatted only after a violation.
@@ -169,13 +172,10 @@ func (x *Test) Round(t env.Task, withFaults bool) (batches int, err error) {
 		return 0, err
 	}
 	x.drawRound(withFaults)
-	for range 2 + x.rng.IntN(3) {
-		x.spawn(func(t env.Task, s *server.Server) {
-			for range 1 + x.rng.IntN(3) {
-				x.runClient(t, s)
-			}
-		})
+	if err := x.checkGateways(); err != nil {
+		return 0, err
 	}
+	x.startClients()
 	var horizon hlc.Timestamp
 	err = x.awaitTasks(t)
 	for x.movesLeft, x.lossesLeft = 0, 0; err == nil && horizon.IsEmpty(); err = x.awaitTasks(t) {
@@ -194,6 +194,29 @@ func (x *Test) Round(t env.Task, withFaults bool) (batches int, err error) {
 		err = fmt.Errorf("%w\nafter these steps:%s", err, x.formatSteps())
 	}
 	return x.batches, err
+}
+
+func (x *Test) startClients() {
+	if x.isSolo {
+		x.spawn(x.runSoloRound)
+		return
+	}
+	for range 2 + x.rng.IntN(3) {
+		x.spawn(func(t env.Task, s *server.Server) {
+			for range 1 + x.rng.IntN(3) {
+				x.runClient(t, s)
+			}
+		})
+	}
+}
+
+// checkGateways makes up for what a single node lacks: ranges that move, and clocks that differ. It
+// runs routers and coordinators against models that have both.
+func (x *Test) checkGateways() error {
+	if len(x.Machines) > 1 {
+		return nil
+	}
+	return cmp.Or(gatewaytest.CheckRouters(x.rng.Uint64()), gatewaytest.CheckCoordinators(x.rng.Uint64()))
 }
 
 // drawRound starts a round. x.Swarm can pin what shapes one with faults.
@@ -217,7 +240,10 @@ func (x *Test) drawRound(withFaults bool) {
 	if source("mixed levels")(100) < 20 {
 		x.levels = []kv.TxnOptions{{MixedLevels: true}, {Isolation: kv.ReadCommitted}, {Isolation: kv.RepeatableRead, WriteLatest: x.chance(50)}}
 	}
-	if withFaults {
+	// Replication adds nothing to a solo round but cost.
+	if withFaults && len(x.Machines) == 1 && source("solo")(100) < 10 {
+		x.shapeSoloRound()
+	} else if withFaults {
 		if source("buggify")(100) < 25 {
 			x.buggifyAll()
 		}
