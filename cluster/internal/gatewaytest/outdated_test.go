@@ -43,7 +43,7 @@ func (tr lossyTransport) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, tim
 
 // newRealCluster returns a cluster in which [a, z) has split at f. The record at z still says [a, z).
 func newRealCluster(t *testing.T, prefetch int64) *realCluster {
-	knobs := map[string]int64{"kvclient.prefetch": prefetch, "allocator.interval": 0}
+	knobs := map[string]int64{"kvclient.prefetch": prefetch, "allocator.interval": 0, "replicagc.interval": int64(time.Second)}
 	c := &realCluster{World: sqltest.With(t, 6, knobs), t: t, end: "z"}
 	for _, n := range slices.Backward(c.Cluster.Nodes()) {
 		n.Server().Router().(*kvclient.Router).WrapTransport(func(next kvclient.Transport) kvclient.Transport {
@@ -75,14 +75,23 @@ func (c *realCluster) split(at string) {
 	c.send(&kv.AdminSplitRequest{Key: userKey(at), SplitKey: userKey(at)})
 }
 
-func (c *realCluster) leftRange() *kv.RangeDescriptor {
-	ranges := c.Cluster.Ranges()
-	return ranges[slices.IndexFunc(ranges, func(d *kv.RangeDescriptor) bool { return d.ContainsKey(userKey("a")) })]
+// rangeOf returns the newest descriptor of a key's range that any replica has.
+func (c *realCluster) rangeOf(name string) *kv.RangeDescriptor {
+	newest := &kv.RangeDescriptor{}
+	for _, n := range c.Cluster.Nodes() {
+		n.Server().VisitReplicas(func(r *replica.Replica) bool {
+			if d := r.Desc(); d.ContainsKey(userKey(name)) && d.Generation > newest.Generation {
+				newest = d
+			}
+			return true
+		})
+	}
+	return newest
 }
 
 // move replaces all replicas of the range that starts at a.
 func (c *realCluster) move() {
-	d := c.leftRange()
+	d := c.rangeOf("a")
 	old := d.Replicas
 	for id := kv.StoreID(1); len(old) > 0; id++ {
 		if _, isMember := d.Replica(id); isMember {
@@ -94,9 +103,15 @@ func (c *realCluster) move() {
 		old = old[1:]
 	}
 	// A leaseholder that removes itself stays a learner, because the allocator is off. It would correct routers.
-	for _, r := range c.leftRange().Replicas {
+	for _, r := range c.rangeOf("a").Replicas {
 		if r.Type == kv.Learner {
 			c.send(&kv.AdminChangeReplicasRequest{Key: userKey("a"), Changes: []kv.ReplicaChange{{NodeID: r.NodeID, StoreID: r.StoreID, To: kv.RoleNone}}})
+		}
+	}
+	c.Sleep(5 * time.Second) // for replica GC
+	for _, r := range d.Replicas {
+		if left := c.Cluster.ServerOf(r.NodeID).Replica(d.RangeID); left != nil {
+			c.t.Fatalf("n%d still has %s of %s", r.NodeID, left.Desc(), c.rangeOf("a"))
 		}
 	}
 }
@@ -157,7 +172,7 @@ func TestModelRefusesLikeRealStores(t *testing.T) {
 	c.move()
 	c.send(&kv.ScanRequest{Key: userKey("a"), EndKey: keys.Max}) // each range gets a lease
 	var batches []*kv.BatchRequest
-	for _, d := range c.Cluster.Ranges() {
+	for _, d := range []*kv.RangeDescriptor{c.rangeOf("a"), c.rangeOf("f"), c.rangeOf("z")} {
 		for _, q := range []kv.Request{
 			&kv.GetRequest{Key: userKey("b")}, &kv.GetRequest{Key: userKey("g")},
 			&kv.ScanRequest{Key: userKey("b"), EndKey: userKey("g")}, &kv.ReverseScanRequest{Key: userKey("b"), EndKey: userKey("g")},
