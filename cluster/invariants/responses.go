@@ -16,6 +16,9 @@ var _ replica.ResponseObserver = (*Watcher)(nil)
 // reports, which are wrong whenever those in its timestamp cache are.
 func (w *Watcher) Evaluated(r *replica.Replica, ba *kv.BatchRequest, res *batcheval.Result) {
 	w.broken(r, checkResponse(ba, res, r.CachedRead))
+	if !res.Batch.Empty() {
+		w.checkWriteIsLatched(r, ba)
+	}
 	if res.Merge != nil {
 		w.checkMergeReady(r, &res.Merge.MergeTrigger)
 	}

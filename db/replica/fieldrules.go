@@ -164,6 +164,7 @@ var servingRules = fieldrule.Table[Replica]{
 	fieldrule.Step("requests", "stays the same", func(a, b *Replica) bool { return a.requests == b.requests }),
 	fieldrule.Always("proposals.pending", "is empty once the replica is gone", func(r *Replica) bool { return !r.gone || len(r.proposals.pending) == 0 }),
 	fieldrule.Free[Replica]("proposals.dropped", "it decides only when a command is proposed again"),
+	fieldrule.Free[Replica]("proposals.audit", "it is the state of a check"),
 	fieldrule.MonotonicTime("closing.promised", func(r *Replica) hlc.Timestamp { return r.closing.promised }),
 	fieldrule.Step("closing.promised", "advances only under the replica's own lease, until that is revoked", func(a, b *Replica) bool {
 		l := &a.state.Lease

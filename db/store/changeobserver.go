@@ -3,6 +3,7 @@ package store
 import (
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
+	"simulacrum/db/replica"
 )
 
 // ChangeObserver is an optional extension of Observer that sees replication changes before they start.
@@ -12,6 +13,13 @@ type ChangeObserver interface {
 	ChangePlanned(r *placement.Range, changes []kv.ReplicaChange, stores []placement.Store)
 	// ChangeRequested is called when a leaseholder accepts a change, from a queue or any other sender.
 	ChangeRequested(d *kv.RangeDescriptor, changes []kv.ReplicaChange, stores []placement.Store)
+}
+
+// StepObserver is an optional extension of Observer that sees each step of a replication change.
+type StepObserver interface {
+	// StepStarted is called before r's store tries to give the range the descriptor next, which must
+	// not be modified.
+	StepStarted(r *replica.Replica, next *kv.RangeDescriptor)
 }
 
 // plan returns the request for a decision that was just made, and reports it to the observer.

@@ -10,8 +10,11 @@ import (
 	"simulacrum/sim/env"
 )
 
-// step replaces the descriptor by the next one, everywhere at once.
+// step commits next as the range's descriptor and as its meta record, in one transaction.
 func (c *change) step(t env.Task, next *kv.RangeDescriptor) error {
+	if o, ok := c.s.cfg.Observer.(StepObserver); ok {
+		o.StepStarted(c.r, next)
+	}
 	c.last = next
 	applied, quorate := c.r.State().AppliedIndex, false
 	err := c.s.cfg.DB.TxnWith(t, kv.TxnOptions{Name: "change"}, func(tx *kv.TxnHandle) error {
