@@ -392,12 +392,16 @@ func (e *Engine) abandon() {
 	}
 }
 
-// await parks t until ready, which flushes and compactions may make true.
+// await parks t until ready, which flushes and compactions may make true. It returns an error if
+// the task is cancelled, or the engine is closed meanwhile.
 func (e *Engine) await(t env.Task, ready func() bool) error {
 	for !ready() {
 		e.waiting = append(e.waiting, t)
 		if err := t.Park("storage: waiting for background work", -1); err != nil {
 			return err
+		}
+		if e.closed { // by a task that ran first, and has released what ready reads
+			return errors.New("storage: closed while waiting for background work")
 		}
 	}
 	return nil
