@@ -18,7 +18,8 @@ const roundPoll = 2 * time.Millisecond
 func (s *Session) LayerTest(layer string) func(t env.Task) (calls int, mismatch, err error) {
 	choices := &s.client.cluster.Swarm
 	test := map[string]layertest.Test{
-		"engine": &layertest.Engine{Swarm: choices}, "mvcc": &layertest.MVCC{Swarm: choices}, "evaluation": &layertest.Evaluation{Swarm: choices},
+		"engine": &layertest.Engine{Swarm: choices, Host: engineHost{s.client.cluster.nodes[0]}},
+		"mvcc":   &layertest.MVCC{Swarm: choices}, "evaluation": &layertest.Evaluation{Swarm: choices},
 		"concurrency": layertest.Concurrency{}, "raft-log": &layertest.RaftLog{},
 	}[layer]
 	n := s.client.cluster.nodes[0]

@@ -3,7 +3,8 @@
 // states that clients seldom cause. Scenarios run it in a node's process, on a store of its own.
 //
 // Fault model: the process may crash or lose power at any moment. A Test outlives it, and checks what
-// the next incarnation recovers. MVCC injects read errors by itself; other disk faults are not modelled.
+// the next incarnation recovers. Engine, MVCC and RaftLog inject read errors. Engine also lets writes
+// and syncs fail, and then restarts the process. Corruption is not modelled.
 //
 // The model of evaluation makes one pass and always writes intents, so a retry on the server and a
 // one-phase commit must have the same result as the plain path. Its rules for transaction records

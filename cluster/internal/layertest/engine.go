@@ -1,6 +1,7 @@
 package layertest
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -29,6 +30,7 @@ func engineKey(n int) []byte {
 // Engine tests the storage engine against an array. The zero value is ready to use.
 type Engine struct {
 	Swarm *swarm.Choices // may be nil
+	Host  Host           // if nil, no write or sync fails
 	callLog
 	// possible are the contents after each commit, from the last durable one on. dropped counts
 	// those before it.
@@ -49,6 +51,8 @@ type Engine struct {
 	mounted  env.Env // storeEnv, with encryption if the store has it; nil before prepareOpen
 	dir      string  // of the engine, in mounted
 
+	writeErrors writeErrors
+
 	// These shape the batches of one round.
 	firstKey, keyCount int
 	deleteRangeOneIn   int
@@ -66,6 +70,7 @@ func (x *Engine) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err er
 	}
 	if x.env != e {
 		x.env, x.views, x.mounted = e, nil, nil
+		x.drawWriteErrors()
 		x.open()
 	}
 	x.Swarm.BeginRound()
@@ -87,6 +92,7 @@ func (x *Engine) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err er
 	if x.err == nil && smallDisk {
 		x.restoreDisk()
 	}
+	x.writeErrors.endRound()
 	if x.err == nil && rng.IntN(12) == 0 {
 		x.reopen()
 	}
@@ -124,7 +130,9 @@ func (x *Engine) reopen() {
 	for len(x.views) > 0 {
 		x.closeView()
 	}
-	if x.makeDurable("close", x.engine.Close); x.err != nil {
+	x.close()
+	x.writeErrors.disarm() // the refusals below must have their own reasons
+	if x.err != nil {
 		return
 	}
 	if storage.EncryptionRequired(x.storeEnv) {
@@ -204,7 +212,9 @@ func (x *Engine) drawSpan() (lo, hi int) {
 // put adds a value to a batch and to its contents. Sizes range from empty to more than a memtable.
 func (x *Engine) put(b *storage.Batch, c *contents, key int) {
 	x.values++
-	c[key] = make([]byte, x.rng.IntN(8<<x.rng.IntN(x.sizeClasses)))
+	// Only some values are padded with zeros, because a lost sector reads as zeros too.
+	padding := []byte{byte(x.values % 8)}
+	c[key] = bytes.Repeat(padding, x.rng.IntN(8<<x.rng.IntN(x.sizeClasses)))
 	copy(c[key], fmt.Sprint(x.values))
 	b.Put(engineKey(key), c[key])
 }

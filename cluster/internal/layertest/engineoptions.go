@@ -18,8 +18,8 @@ import (
 const (
 	// encryptionKnob is the only knob that must not change between two starts of a store.
 	encryptionKnob = "storage.encryption"
-	// forcedPathOneIn keeps the ordinary path common where a rare one is forced.
-	forcedPathOneIn = 8
+	// maxForcedOneIn keeps the ordinary path common in most stores where a rare one is forced.
+	maxForcedOneIn = 8
 )
 
 // smallTreeKnobs returns sizes with which the few keys of the test fill several levels.
@@ -57,6 +57,23 @@ type storeEnv struct {
 	knobs  map[string]int64
 	forced []env.Probe
 	tasks  []env.Task
+	// forcedOneIn is the inverse of the rate at which the forced paths are taken.
+	forcedOneIn int
+
+	onProbe func(env.Probe)
+	onFatal func(error) // need not return
+}
+
+// Probe reports a probe to the test, and then to the simulator.
+func (e *storeEnv) Probe(p env.Probe) {
+	e.onProbe(p)
+	e.Env.Probe(p)
+}
+
+// Fatal ends the process. The exit is a violation unless the test has caused it.
+func (e *storeEnv) Fatal(reason error) {
+	e.onFatal(reason)
+	e.Env.Fatal(reason)
 }
 
 // Knob returns the scenario's value of k if it has one, and otherwise the drawn value.
@@ -85,7 +102,7 @@ func (e *storeEnv) cancelTasks() {
 // Buggify reports whether the test or a fault forces a rare path. It implements env.Hooks with
 // the three methods below.
 func (e *storeEnv) Buggify(path env.Probe) bool {
-	if slices.Contains(e.forced, path) && e.rng.IntN(forcedPathOneIn) == 0 {
+	if slices.Contains(e.forced, path) && e.rng.IntN(e.forcedOneIn) == 0 {
 		e.Probe(path)
 		return true
 	}
@@ -147,6 +164,7 @@ func (x *Engine) drawOptions() {
 		}
 	}
 	x.storeEnv.forced = nil
+	x.storeEnv.forcedOneIn = 1 + x.rng.IntN(maxForcedOneIn)
 	for _, path := range storage.HookProbes() {
 		if strings.HasPrefix(string(path), env.BuggifyPrefix) && x.rng.IntN(8) == 0 {
 			x.storeEnv.forced = append(x.storeEnv.forced, path)
@@ -168,7 +186,7 @@ func (x *Engine) prepareOpen() error {
 		return nil
 	}
 	x.fs = &failingFS{FS: x.env.FS()}
-	x.storeEnv = &storeEnv{failingEnv: failingEnv{x.env, x.fs}, rng: x.rng, knobs: x.store.knobs}
+	x.storeEnv = &storeEnv{failingEnv: failingEnv{x.env, x.fs}, rng: x.rng, knobs: x.store.knobs, onProbe: x.maybeFailWrite, onFatal: x.restartIfInjected}
 	x.drawOptions()
 	if storage.EncryptionRequired(x.storeEnv) {
 		return x.mountEncrypted()

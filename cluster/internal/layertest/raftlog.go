@@ -19,6 +19,7 @@ type RaftLog struct {
 	callLog
 	env    env.Env // the incarnation that has opened engine
 	engine *storage.Engine
+	fs     *failingFS
 	rng    *rand.Rand
 
 	subject replica.StandaloneLog
@@ -32,7 +33,8 @@ type RaftLog struct {
 // Round implements Test.
 func (x *RaftLog) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err error) {
 	if x.env != e {
-		if x.engine, err = storage.Open(t, e, "raft-log-test", storage.Options{}); err != nil {
+		x.fs = &failingFS{FS: e.FS()}
+		if x.engine, err = storage.Open(t, failingEnv{e, x.fs}, "raft-log-test", storage.Options{}); err != nil {
 			return 0, err
 		}
 		x.env = e
@@ -51,6 +53,9 @@ func (x *RaftLog) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err e
 		x.check()
 		calls++
 	}
+	if x.err == nil {
+		x.readFromFailingDisk(t)
+	}
 	x.subject.Close()
 	return calls, x.err
 }
@@ -59,7 +64,7 @@ func (x *RaftLog) open() {
 	limit := x.rng.Int64N(64 << x.rng.IntN(7))
 	x.log("open with a cache of %d bytes", limit)
 	var err error
-	x.subject, err = replica.OpenStandaloneLog(x.env, x.engine, 1, limit)
+	x.subject, err = replica.OpenStandaloneLog(exitingProcess{x.env}, x.engine, 1, limit)
 	x.succeeded(err)
 }
 
@@ -123,18 +128,34 @@ func (x *RaftLog) applySnapshot() {
 	x.subject.Reset(&x.batch, at.Index, at.Term)
 }
 
+// check compares the log with the model.
 func (x *RaftLog) check() {
-	first, last := bounds(x.model)
-	if gotFirst, gotLast := bounds(x.subject); gotFirst != first || gotLast != last {
-		x.fail("the log has the entries %d to %d, want %d to %d", gotFirst, gotLast, first, last)
-		return
+	x.checkBounds(x.subject)
+	if x.err == nil {
+		x.checkTerms()
+		x.checkEntries()
 	}
+}
+
+func (x *RaftLog) checkBounds(log raft.Storage) {
+	first, last := bounds(x.model)
+	if gotFirst, gotLast := bounds(log); gotFirst != first || gotLast != last {
+		x.fail("the log has the entries %d to %d, want %d to %d", gotFirst, gotLast, first, last)
+	}
+}
+
+func (x *RaftLog) checkTerms() {
+	first, last := bounds(x.model)
 	for i := first - 2; i <= last+1; i++ {
 		want, wantErr := x.model.Term(i)
 		if got, err := x.subject.Term(i); got != want || err != wantErr {
 			x.fail("Term(%d) = %d, %v; want %d, %v", i, got, err, want, wantErr)
 		}
 	}
+}
+
+func (x *RaftLog) checkEntries() {
+	first, last := bounds(x.model)
 	for _, size := range []uint64{x.between(0, 300), math.MaxUint64} {
 		lo := x.between(first-1, last)
 		hi := x.between(lo+1, last+1)
