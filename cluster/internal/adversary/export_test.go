@@ -2,6 +2,7 @@ package adversary
 
 import (
 	"slices"
+	"time"
 
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
@@ -51,4 +52,15 @@ func (x *Test) operation(name string) operation {
 // LeaseNeighbor transfers the lease of the range after the one with the given ID to a node.
 func (x *Test) LeaseNeighbor(t env.Task, id kv.RangeID, node kv.NodeID) {
 	x.leaseNeighbor(t, target{node: x.leaderOf(id), rangeID: id}, node)
+}
+
+// BuildBacklog makes that move on the range of the test's first key.
+func (x *Test) BuildBacklog(t env.Task) {
+	r := x.Leaseholder()
+	x.buildBacklog(t, target{node: r.Self().NodeID, rangeID: r.RangeID()})
+}
+
+func (x *Test) ShutDown(t env.Task) {
+	x.earlierBatches = int(time.Hour / maxTimePerBatch) // for mayStall
+	x.shutDown(t, target{node: 1})
 }

@@ -29,7 +29,7 @@ func (x *Test) operations() []operation {
 		{"gc", func(t env.Task, s *server.Server, r *replica.Replica) {
 			_ = s.StoreOf(r.RangeID()).CollectGarbage(t, r, x.duration(300*time.Millisecond))
 		}},
-		admin("split", func(k keys.Key) kv.Request { return &kv.AdminSplitRequest{Key: k, SplitKey: k} }),
+		x.splitOperation(),
 		admin("merge", func(k keys.Key) kv.Request { return &kv.AdminMergeRequest{Key: k} }),
 	}
 	if len(x.Machines) == 1 {

@@ -80,14 +80,21 @@ func (x *Test) leaseNeighbor(t env.Task, at target, node kv.NodeID) {
 }
 
 // lagBehindOwn makes a leaseholder learn the result of its own operation from a snapshot. It cannot miss all
-// appends, as a follower does, because it has to apply the operation's earlier steps.
+// appends, as a follower does, because it has to apply the operation's earlier steps. It serves reads
+// before and afterwards, because a snapshot does not restore what it knew only in memory.
 func (x *Test) lagBehindOwn(t env.Task, id kv.RangeID, op operation) {
-	if node := x.leaseholderOf(id); node != 0 {
-		x.log("n%d lags behind its %s of r%d", node, op.name, id)
-		x.lagged = true
-		defer x.Cluster.Buggify(x.machine(node).Name(), missChange, always).Heal()
-		x.await(t, catchUpLimit, x.startOperation(adversaryTask, id, op))
+	node := x.leaseholderOf(id)
+	if node == 0 {
+		return
 	}
+	x.log("n%d lags behind its %s of r%d", node, op.name, id)
+	x.lagged = true
+	span := x.leaderReplica(id).Desc().Span()
+	x.readAhead(t)
+	missing := x.Cluster.Buggify(x.machine(node).Name(), missChange, always)
+	x.await(t, catchUpLimit, x.startOperation(adversaryTask, id, op))
+	missing.Heal()
+	x.resumeService(t, span, node)
 }
 
 // changeBehind makes one change while a follower lags, mostly of its own range.
@@ -107,7 +114,7 @@ func (x *Test) changeBehind(t env.Task, at target, follower kv.NodeID) {
 		x.transferLease(t, at.rangeID, oneOf(x, follower, follower, x.drawNode()))
 	case 4, 12: // the follower's store gets a replica with a higher ID
 		for _, role := range []kv.ReplicaRole{kv.RoleNone, kv.RoleVoter} {
-			x.sendChange(t, &kv.AdminChangeReplicasRequest{Key: k, Changes: []kv.ReplicaChange{{NodeID: follower, StoreID: kv.StoreID(follower), To: role}}})
+			x.requestRole(t, k, follower, role)
 		}
 	case 5:
 		x.changeReplicas(t, at)
@@ -135,7 +142,7 @@ func (x *Test) transferLease(t env.Task, id kv.RangeID, to kv.NodeID) {
 	x.await(t, requestLimit, x.spawnOn(leader, func(t env.Task, s *server.Server) {
 		if r := s.Replica(id); r != nil && r.HoldsLease() {
 			t.SetDeadline(s.Env().Mono() + requestLimit)
-			_, _ = r.TransferLease(t, kv.StoreID(to)) // any outcome is allowed
+			_, _ = r.TransferLease(t, x.storeFor(r.Desc().StartKey, to)) // any outcome is allowed
 		}
 	}))
 }
@@ -185,7 +192,7 @@ func (x *Test) sendSnapshot(t env.Task, id kv.RangeID, follower kv.NodeID) {
 	index := x.replica(leader, id).State().AppliedIndex
 	x.spawnOn(leader, func(_ env.Task, s *server.Server) {
 		if r := s.Replica(id); r != nil && r.IsLeader() {
-			if to, ok := r.Desc().Replica(kv.StoreID(follower)); ok {
+			if to, ok := r.Desc().ReplicaOnNode(follower); ok {
 				s.StoreOf(id).SendSnapshot(r, to)
 			}
 		}

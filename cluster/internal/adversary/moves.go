@@ -56,10 +56,11 @@ func (x *Test) allMoves() (all []weighted[move]) {
 		events = slices.Concat(x.Events, []string{"merge", "merge", "merge", "lease-transfer", "lease-transfer", "lease-transfer", "snapshot"})
 		add(3, "intercept messages", (*Test).intercept)
 		add(12, "let a follower lag", (*Test).lag)
-		add(4, "let the leaseholder lag", func(x *Test, t env.Task, at target) {
-			x.lagBehindOwn(t, at.rangeID, x.drawOperation(laggingOperations))
-		})
-		add(1, "drain", (*Test).drain)
+		add(4, "let the leaseholder lag", oneAtATime(func(x *Test, t env.Task, at target) {
+			x.lagBehindOwn(t, x.splittableRange(t, at), x.drawOperation(laggingOperations))
+		}))
+		add(8, "build a backlog", oneAtATime((*Test).buildBacklog))
+		add(3, "drain", (*Test).shutDown) // stored runs pin this name
 		add(3, "cut links", (*Test).cut)
 		add(2, "transfer leadership", (*Test).transferLeadership)
 		add(2, "change replicas", (*Test).changeReplicas)
@@ -77,6 +78,20 @@ func (x *Test) allMoves() (all []weighted[move]) {
 		})
 	}
 	return all
+}
+
+// oneAtATime returns a move that is skipped while it is already running. A move that delays one replica
+// needs the others for its changes, and two of them would leave the range without a quorum.
+func oneAtATime(do func(*Test, env.Task, target)) func(*Test, env.Task, target) {
+	isRunning := false
+	return func(x *Test, t env.Task, at target) {
+		if isRunning {
+			return
+		}
+		isRunning = true
+		do(x, t, at)
+		isRunning = false
+	}
 }
 
 // cause waits for at most limit until the event of a race has happened to the target's replica.
@@ -213,7 +228,7 @@ func (x *Test) drawChange(k keys.Key) *kv.AdminChangeReplicasRequest {
 	q := &kv.AdminChangeReplicasRequest{Key: k}
 	for _, i := range x.rng.Perm(len(x.Machines))[:1+x.rng.IntN(min(3, len(x.Machines)))] {
 		node := kv.NodeID(i + 1)
-		q.Changes = append(q.Changes, kv.ReplicaChange{NodeID: node, StoreID: kv.StoreID(node), To: oneOf(x, kv.RoleVoter, kv.RoleVoter, kv.RoleNonVoter, kv.RoleNone)})
+		q.Changes = append(q.Changes, kv.ReplicaChange{NodeID: node, StoreID: x.storeFor(k, node), To: oneOf(x, kv.RoleVoter, kv.RoleVoter, kv.RoleNonVoter, kv.RoleNone)})
 	}
 	return q
 }
@@ -225,10 +240,10 @@ func (x *Test) relocate(t env.Task, at target) {
 		return
 	}
 	change := func(node kv.NodeID, role kv.ReplicaRole) {
-		x.sendChange(t, &kv.AdminChangeReplicasRequest{Key: r.Desc().StartKey, Changes: []kv.ReplicaChange{{NodeID: node, StoreID: kv.StoreID(node), To: role}}})
+		x.requestRole(t, r.Desc().StartKey, node, role)
 	}
 	for _, i := range x.rng.Perm(len(x.Machines)) {
-		if _, has := r.Desc().Replica(kv.StoreID(i + 1)); !has {
+		if _, has := r.Desc().ReplicaOnNode(kv.NodeID(i + 1)); !has {
 			change(kv.NodeID(i+1), kv.RoleVoter)
 			if x.transferLease(t, at.rangeID, kv.NodeID(i+1)); x.chance(50) {
 				change(at.node, kv.RoleNone)
@@ -341,19 +356,9 @@ func (x *Test) restart(t env.Task, at target) {
 func (x *Test) stallDisk(t env.Task, at target) {
 	at.node = x.nodeNear(at)
 	d := x.faultTime()
-	x.healAfter(d, x.Cluster.Disk(x.machine(at.node).Name(), nemesis.DiskFault{Kind: nemesis.DiskStall}).Heal)
+	x.healAfter(d, x.stallDisksOf(at.node).Heal)
 	if x.chance(25) && t.Sleep(d/2) == nil {
 		x.restart(t, at)
-	}
-}
-
-// drain makes a node give up its leases and stop, and starts it again.
-func (x *Test) drain(t env.Task, at target) {
-	node := x.nodeNear(at)
-	if name := x.machine(node).Name(); x.mayStall() && x.Cluster.Drain(name) {
-		x.await(t, maxHold/2, func() bool { return x.Cluster.ServerOf(node) == nil })
-		x.Cluster.Crash(name)
-		x.healAfter(x.duration(maxHold/4), func() { x.Cluster.Start(name) })
 	}
 }
 

@@ -114,3 +114,40 @@ func TestFollowerGetsTheLeaseOfTheNextRange(t *testing.T) {
 		}
 	})
 }
+
+func TestBacklogIsAppliedInOneEvent(t *testing.T) {
+	onIdleCluster(t, func(task env.Task, x *adversary.Test) {
+		s, together := x.Cluster.Sim(), false
+		var changedIn uint64
+		s.OnProbe(func(_ *sim.Proc, name env.Probe, _ int64) {
+			if strings.HasPrefix(string(name), "replica: change of replicas applied") || strings.HasPrefix(string(name), "replica: split applied") {
+				together = together || changedIn == s.Events()
+				changedIn = s.Events()
+			}
+		})
+		for i := 0; i < 50 && !together; i++ {
+			x.BuildBacklog(task)
+			_ = task.Sleep(3 * time.Second)
+		}
+		if !together {
+			t.Error("no node has applied two changes of a range together")
+		}
+	})
+}
+
+func TestShutDownRestartsOneNode(t *testing.T) {
+	onIdleCluster(t, func(task env.Task, x *adversary.Test) {
+		x.ShutDown(task)
+		_ = task.Sleep(5 * time.Second)
+		var deaths []string
+		for _, n := range x.Cluster.(*cluster.Cluster).Nodes() {
+			deaths = append(deaths, n.Deaths()...)
+			if n.Server() == nil {
+				t.Errorf("%s is down", n.Name())
+			}
+		}
+		if len(deaths) != 1 {
+			t.Errorf("exits: %q, want one", deaths)
+		}
+	})
+}
