@@ -24,6 +24,10 @@ func (x *Test) buildBacklog(t env.Task, at target) {
 	if x.chance(25) { // in a small cluster, few nodes lack a replica by themselves
 		x.requestRole(t, x.keyIn(x.replica(leader, id).Desc()), node, kv.RoleNone)
 	}
+	merges := x.replica(node, id) != nil && x.chance(50)
+	if merges {
+		x.prepareMerge(t, id, node)
+	}
 	m := x.machine(node)
 	x.log("n%d gets a backlog of r%d", node, id)
 	x.lagged = true
@@ -32,12 +36,15 @@ func (x *Test) buildBacklog(t env.Task, at target) {
 	if x.replica(node, id) == nil {
 		x.changeRole(t, id, node)
 	}
+	if merges {
+		x.runOperation(t, id, x.mergeOperation())
+	}
 	changes := []func(){
 		func() { x.changeRole(t, id, node) },
 		func() { x.changeRole(t, id, x.drawOtherNode(node)) },
-		func() { x.await(t, requestLimit, x.startOperation(adversaryTask, id, x.splitOperation())) },
+		func() { x.runOperation(t, id, x.splitOperation()) },
 		func() {
-			x.await(t, requestLimit, x.startOperation(adversaryTask, id, x.drawOperation(laggingOperations)))
+			x.runOperation(t, id, x.drawOperation(laggingOperations))
 		},
 	}
 	for _, i := range x.rng.Perm(len(changes))[:2+x.rng.IntN(len(changes)-1)] {
@@ -50,6 +57,16 @@ func (x *Test) buildBacklog(t env.Task, at target) {
 	}
 	snapshots.Heal()
 	appends.Heal()
+}
+
+// prepareMerge splits a range, so that its neighbour has replicas on the same stores, as a merge requires.
+// It mostly gives the neighbour's lease to a node; see leaseNeighbor.
+func (x *Test) prepareMerge(t env.Task, id kv.RangeID, node kv.NodeID) {
+	x.runOperation(t, id, x.splitOperation())
+	_ = t.Sleep(requestLimit / 10) // the neighbour elects a leader
+	if x.chance(75) {
+		x.leaseNeighbor(t, target{node: x.leaderOf(id), rangeID: id}, node)
+	}
 }
 
 func (x *Test) drawOtherNode(node kv.NodeID) kv.NodeID {

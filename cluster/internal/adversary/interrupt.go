@@ -20,26 +20,32 @@ type operation struct {
 
 // operations returns the operations that the cluster allows.
 func (x *Test) operations() []operation {
-	admin := func(name string, request func(keys.Key) kv.Request) operation {
-		return operation{name, func(t env.Task, s *server.Server, r *replica.Replica) {
-			_, _ = s.DB().Batch(t, kv.Header{Deadline: maxHold}, request(x.keyIn(r.Desc())))
-		}}
-	}
 	all := []operation{
 		{"gc", func(t env.Task, s *server.Server, r *replica.Replica) {
 			_ = s.StoreOf(r.RangeID()).CollectGarbage(t, r, x.duration(300*time.Millisecond))
 		}},
 		x.splitOperation(),
-		admin("merge", func(k keys.Key) kv.Request { return &kv.AdminMergeRequest{Key: k} }),
+		x.mergeOperation(),
 	}
 	if len(x.Machines) == 1 {
 		return all
 	}
 	return append(all,
-		admin("replica change", func(k keys.Key) kv.Request { return x.drawChange(k) }),
+		x.adminOperation("replica change", func(k keys.Key) kv.Request { return x.drawChange(k) }),
 		operation{"lease transfer", func(t env.Task, _ *server.Server, r *replica.Replica) {
 			_, _ = r.TransferLease(t, oneOf(x, r.Desc().Replicas...).StoreID)
 		}})
+}
+
+// adminOperation returns an operation that sends a request for a key of the range.
+func (x *Test) adminOperation(name string, request func(keys.Key) kv.Request) operation {
+	return operation{name, func(t env.Task, s *server.Server, r *replica.Replica) {
+		_, _ = s.DB().Batch(t, kv.Header{Deadline: maxHold}, request(x.keyIn(r.Desc())))
+	}}
+}
+
+func (x *Test) mergeOperation() operation {
+	return x.adminOperation("merge", func(k keys.Key) kv.Request { return &kv.AdminMergeRequest{Key: k} })
 }
 
 // keyIn returns one of the test's keys in a range, or any of them if the range has none.
@@ -71,15 +77,19 @@ func (x *Test) countWait() {
 // interrupt runs pairs of operations on one range, the second in the middle of the first. Other moves meet
 // operations only by chance, because clients reach far more points.
 func (x *Test) interrupt(t env.Task, at target) {
-	for range 1 + x.rng.IntN(3) {
-		first := x.drawOperation(heldOperations)
+	// A larger cluster has more kinds of operations, and so far more pairs.
+	for range 1 + x.rng.IntN(len(x.operations())) {
+		first, second := x.drawOperation(heldOperations), x.drawOperation(secondOperations)
+		if first.name == "split" || second.name == "split" {
+			at.rangeID = x.splittableRange(t, at)
+		}
 		heal := func() {}
 		if node := x.leaseholderOf(at.rangeID); node != 0 && x.chance(50) {
 			heal = x.Cluster.Buggify(x.machine(node).Name(), x.drawHook(env.BuggifyPrefix), always).Heal
 		}
 		// The number of waits varies, so the draw follows the latest runs. The first wait is the task's start.
 		holdAt := 2 + x.rng.IntN(max(1, x.waitsOf[first.name]))
-		x.runPair(t, at.rangeID, first, holdAt, x.drawOperation(secondOperations))
+		x.runPair(t, at.rangeID, first, holdAt, second)
 		heal()
 	}
 }
@@ -94,11 +104,16 @@ func (x *Test) runPair(t env.Task, id kv.RangeID, first operation, holdAt int, s
 	x.await(t, requestLimit, func() bool { return i.hold != nil || i.done() })
 	if i.holdAt = 0; i.hold != nil {
 		x.log("%s of r%d at wait %d of a %s", second.name, id, holdAt, first.name)
-		x.await(t, requestLimit, x.startOperation(adversaryTask, id, second))
+		x.runOperation(t, id, second)
 		i.hold.Heal()
 		x.await(t, requestLimit, i.done)
 	}
 	x.waitsOf[first.name] = max(i.waits, x.waitsOf[first.name]*3/4)
+}
+
+// runOperation starts an operation, and waits a short time for its end.
+func (x *Test) runOperation(t env.Task, id kv.RangeID, op operation) {
+	x.await(t, requestLimit, x.startOperation(adversaryTask, id, op))
 }
 
 // startOperation starts an operation on the range's leaseholder, if it has one.
