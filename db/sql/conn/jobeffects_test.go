@@ -97,3 +97,27 @@ func TestRateLimitDropsNoAnnouncement(t *testing.T) {
 		t.Errorf("the second change took %v, want at most 1s", took)
 	}
 }
+
+// The copy of index i stays after DROP INDEX, since j enforces the same rule. It must go when j is
+// dropped with a column that only j stores.
+func TestCopyIsDroppedWithColumnOfEqualIndex(t *testing.T) {
+	const second = "CREATE UNIQUE INDEX j ON t (v) STORING (s)"
+	for _, c := range []struct{ name, before, change, during string }{
+		{"at once", second, "ALTER PRIMARY KEY USING COLUMNS (o)", "SELECT 1"},
+		{"instead of a job", "SELECT 1", "ALTER COLUMN v TYPE STRING", second},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w := sqltest.With(t, 1, leases)
+			s := openSession(t, w, 0)
+			s.run("CREATE TABLE t (k INT PRIMARY KEY, o INT NOT NULL, v INT, s INT); CREATE UNIQUE INDEX i ON t (v)")
+			s.run(c.before)
+			resume := startPausedJob(t, w, "ALTER TABLE t "+c.change)
+			advancePausedJob(t, w) // the copies become write-only
+			s.run(c.during)
+			s.run("DROP INDEX t@i")
+			s.run("ALTER TABLE t DROP COLUMN s")
+			s.run("INSERT INTO t VALUES (1, 1, 0), (2, 2, 0)")
+			resume("failed")
+		})
+	}
+}

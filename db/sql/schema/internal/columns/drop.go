@@ -20,7 +20,8 @@ import (
 
 // dropColumnLater starts a job that drops a column. It is hidden from clients, but nodes with the
 // older descriptor must still find a value in each row, and its indexes complete. Writers therefore
-// store its default or a placeholder. Its constraints are dropped at once.
+// store its default or a placeholder. Its constraints are dropped at once. It returns ErrWhole if that
+// is not possible, or if an index of another job must go too.
 func dropColumnLater(e *ddl.Statement, t *catalog.Table, col *catalog.Column) error {
 	id := col.ID
 	unique := false
@@ -33,7 +34,7 @@ func dropColumnLater(e *ddl.Statement, t *catalog.Table, col *catalog.Column) er
 		if !indexNames(x, id) && !slices.Contains(sqltext.ColumnsOf(x.Predicate), col.Name) {
 			continue
 		}
-		if x.Job != 0 {
+		if x.Job != 0 || indexes.HasOrphanedCopies(t, x) {
 			return ddl.ErrWhole
 		}
 		x.State = catalog.WriteOnly
@@ -158,6 +159,7 @@ func Drop(e *ddl.Statement, t *catalog.Table, c *tree.DropColumn) error {
 }
 
 // removeColumn removes a column with the indexes, checks, sequences and computed columns that need it.
+// A job's copies that enforce the rules of those indexes go too.
 func removeColumn(e *ddl.Statement, t *catalog.Table, col *catalog.Column, cascade bool) error {
 	id, name := col.ID, col.Name
 	computed := func(o catalog.Column) bool { return slices.Contains(sqltext.ColumnsOf(o.Computed), name) }
@@ -167,14 +169,7 @@ func removeColumn(e *ddl.Statement, t *catalog.Table, col *catalog.Column, casca
 				return computed(o) && indexNames(&x, o.ID)
 			})
 	}
-	var removed []catalog.Index
-	for _, x := range t.Indexes {
-		if needsColumn(x) {
-			e.Writer.Discard(tabledesc.IndexSpan(t, &x))
-			removed = append(removed, x)
-		}
-	}
-	t.Indexes = slices.DeleteFunc(t.Indexes, needsColumn)
+	removed := indexes.RemoveAll(e, t, needsColumn)
 	t.Checks = slices.DeleteFunc(t.Checks, func(k catalog.Check) bool { return slices.Contains(k.Columns, id) })
 	t.Uniques = slices.DeleteFunc(t.Uniques, tabledesc.UniqueUses(id, name))
 	for _, seq := range col.Owns {

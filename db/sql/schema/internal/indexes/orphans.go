@@ -41,6 +41,30 @@ func removeOrphanedCopies(e *ddl.Statement, t *catalog.Table, x *catalog.Index) 
 	}
 }
 
+// RemoveAll removes the indexes that satisfy matches, with their orphaned copies, and returns the
+// former. No node may hold a descriptor lease at the commit.
+func RemoveAll(e *ddl.Statement, t *catalog.Table, matches func(catalog.Index) bool) []catalog.Index {
+	var removed []catalog.Index
+	for _, x := range t.Indexes {
+		if matches(x) {
+			e.Writer.Discard(tabledesc.IndexSpan(t, &x))
+			removed = append(removed, x)
+		}
+	}
+	t.Indexes = slices.DeleteFunc(t.Indexes, matches)
+	// This follows the deletion, because the removed indexes may enforce the same rule.
+	for _, x := range removed {
+		if x.State == catalog.Public {
+			removeOrphanedCopies(e, t, &x)
+		}
+	}
+	return removed
+}
+
+// HasOrphanedCopies reports whether a job's copy would reject valid rows once x is dropped. It need not
+// be a copy of x: that of a dropped index stays for as long as another index enforces the same rule.
+func HasOrphanedCopies(t *catalog.Table, x *catalog.Index) bool { return len(orphanedCopies(t, x)) > 0 }
+
 // canRejectRows reports whether an index is a constraint, or evaluates an expression that may fail.
 func canRejectRows(t *catalog.Table, x *catalog.Index) bool {
 	hasExpression := slices.ContainsFunc(t.Columns, func(c catalog.Column) bool { return c.Virtual && tabledesc.InKey(x, c.ID) })
