@@ -88,6 +88,19 @@ func TestJobTransitions(t *testing.T) {
 	}
 }
 
+// addUniqueCopy adds the copy that job 2 makes of a unique index on a column.
+func addUniqueCopy(t *catalog.Table, column catalog.ColumnID) {
+	t.Indexes = append(t.Indexes, catalog.Index{ID: 3, Name: "i_3", Unique: true, Copy: true, Job: 2,
+		State: catalog.WriteOnly, Columns: []catalog.IndexColumn{{Column: column}}})
+}
+
+// convertIndexedColumn adds what job 2 needs to change the type of v.
+func convertIndexedColumn(t *catalog.Table) {
+	t.Columns = append(t.Columns, catalog.Column{ID: 4, Name: "v_4", State: catalog.WriteOnly, Job: 2})
+	addUniqueCopy(t, 4)
+	t.Indexes[2].Copy = false
+}
+
 func TestDescriptorProblems(t *testing.T) {
 	for _, c := range []struct {
 		damage func(*catalog.Table)
@@ -101,6 +114,16 @@ func TestDescriptorProblems(t *testing.T) {
 		{func(t *catalog.Table) { t.References = nil }, "unknown to its parent"},
 		{func(t *catalog.Table) { t.ForeignKeys = nil }, "has no constraint 1"},
 		{func(t *catalog.Table) { t.Indexes[1].Predicate = "v > 0" }, "references no unique key"},
+		{func(t *catalog.Table) { t.Checks = []catalog.Check{{Name: "c", Columns: []catalog.ColumnID{3}}} }, "constraint c depends on column 3"},
+		{func(t *catalog.Table) { t.Triggers = []catalog.TriggerDef{{Name: "g", Columns: []catalog.ColumnID{9}}} }, "trigger g depends on column 9"},
+		{func(t *catalog.Table) { addUniqueCopy(t, 2) }, ""},
+		{func(t *catalog.Table) { addUniqueCopy(t, 3) }, "copy of a unique index that does not exist"},
+		{convertIndexedColumn, ""},
+		{func(t *catalog.Table) {
+			convertIndexedColumn(t)
+			t.Indexes[1].Unique = false
+			t.ForeignKeys, t.References = nil, nil
+		}, "copy of a unique index that does not exist"},
 	} {
 		desc := table()
 		desc.Indexes[1].Unique = true

@@ -1,8 +1,10 @@
 package replaydb
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"simulacrum/db/sql/catalog"
 )
@@ -47,7 +49,81 @@ func descriptorProblem(t *catalog.Table, tables map[catalog.ID]*catalog.Table) s
 			return fmt.Sprintf("foreign key %s is unknown to its parent", f.Name)
 		}
 	}
-	return referenceProblem(t, tables)
+	return cmp.Or(referenceProblem(t, tables), dependentProblem(t), copyProblem(t))
+}
+
+// dependentProblem describes a finished object that needs a column which is not public, or returns "".
+// A job may remove that column, and would leave the object behind.
+func dependentProblem(t *catalog.Table) string {
+	problem := ""
+	require := func(name string, job int64, columns []catalog.ColumnID) {
+		for _, id := range columns {
+			if c := t.Column(id); job == 0 && (c == nil || c.State != catalog.Public) {
+				problem = fmt.Sprintf("%s depends on column %d, which is not public", name, id)
+			}
+		}
+	}
+	for _, x := range publicIndexes(t) {
+		require("index "+x.Name, x.Job, slices.Concat(keyColumns(x.Columns), x.Storing))
+	}
+	for _, k := range t.Checks {
+		require("constraint "+k.Name, k.Job, k.Columns)
+	}
+	for _, u := range t.Uniques {
+		require("constraint "+u.Name, u.Job, u.Columns)
+	}
+	for _, f := range t.ForeignKeys {
+		require("constraint "+f.Name, f.Job, f.Columns)
+	}
+	for _, g := range t.Triggers {
+		require("trigger "+g.Name, 0, g.Columns)
+	}
+	return problem
+}
+
+// copyProblem describes a job's copy of a unique index that has outlived its original, or returns "".
+// Writers enforce the copy, so it would reject rows that the schema allows. The replay excuses
+// such errors while a job runs.
+func copyProblem(t *catalog.Table) string {
+	for i := range t.Indexes {
+		x := &t.Indexes[i]
+		key, isCopy := originalKey(t, x)
+		// Clients do not choose the values of a hidden key, such as rowid.
+		isGenerated := slices.ContainsFunc(key, func(id catalog.ColumnID) bool { return t.Column(id).Hidden && !t.Column(id).Virtual })
+		if !isCopy || !x.Unique || isGenerated {
+			continue
+		}
+		isOriginal := func(o catalog.Index) bool {
+			coversRows := o.Predicate == "" || o.Predicate == x.Predicate
+			return o.Job != x.Job && o.Unique && coversRows && containsAll(key, keyColumns(o.Named()))
+		}
+		if !slices.ContainsFunc(t.Indexes, isOriginal) {
+			return fmt.Sprintf("index %s is the copy of a unique index that does not exist", x.Name)
+		}
+	}
+	return ""
+}
+
+// originalKey reports whether a job fills x to replace another index, and returns the key of that index.
+func originalKey(t *catalog.Table, x *catalog.Index) (key []catalog.ColumnID, isCopy bool) {
+	key = keyColumns(x.Named())
+	isCopy = x.Copy
+	for i, id := range key {
+		c := t.Column(id)
+		if c.Job == 0 || c.Job != x.Job || x.Backfilled {
+			continue
+		}
+		// A change of type names its new column after the old one.
+		if old := t.ColumnNamed(strings.TrimSuffix(c.Name, fmt.Sprintf("_%d", id))); old != nil && old != c {
+			key[i] = old.ID
+			isCopy = true
+		}
+	}
+	return key, isCopy
+}
+
+func containsAll(columns, subset []catalog.ColumnID) bool {
+	return !slices.ContainsFunc(subset, func(id catalog.ColumnID) bool { return !slices.Contains(columns, id) })
 }
 
 // referenceProblem describes a reference to t that lacks its foreign key or its unique key, or returns "".
@@ -70,15 +146,12 @@ func referenceProblem(t *catalog.Table, tables map[catalog.ID]*catalog.Table) st
 
 // hasUniqueKey reports whether a public index or a constraint makes the columns unique in all rows.
 func hasUniqueKey(t *catalog.Table, columns []catalog.ColumnID) bool {
-	isCovered := func(key []catalog.ColumnID) bool {
-		return !slices.ContainsFunc(key, func(id catalog.ColumnID) bool { return !slices.Contains(columns, id) })
-	}
 	for _, x := range publicIndexes(t) {
-		if x.Unique && x.Predicate == "" && isCovered(keyColumns(x.Named())) {
+		if x.Unique && x.Predicate == "" && containsAll(columns, keyColumns(x.Named())) {
 			return true
 		}
 	}
-	return slices.ContainsFunc(t.Uniques, func(u catalog.Unique) bool { return u.Predicate == "" && isCovered(u.Columns) })
+	return slices.ContainsFunc(t.Uniques, func(u catalog.Unique) bool { return u.Predicate == "" && containsAll(columns, u.Columns) })
 }
 
 func keyColumns(key []catalog.IndexColumn) []catalog.ColumnID {
