@@ -4,11 +4,14 @@ import (
 	"slices"
 	"time"
 
+	"simulacrum/cluster"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/jobs"
+	"simulacrum/db/sql/lease"
 	"simulacrum/db/sql/schema"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
 )
 
 var _ jobs.Stepper = (*Database)(nil)
@@ -40,6 +43,13 @@ func (d *Database) DelayBackfills(delay func() time.Duration) {
 			}
 		}
 	})
+}
+
+// OutwaitsLeases reports whether a descriptor lease expires long before the client's time-out.
+func (d *Database) OutwaitsLeases(c *driver.Client) bool {
+	knobs := lease.Knobs()
+	i := slices.IndexFunc(knobs, func(k *env.Knob) bool { return k.Name == "sql.lease" })
+	return 2*env.Duration(c.KV.(*cluster.SQLSession).Env(), knobs[i]) < d.timeout
 }
 
 // describeStep returns the direction of a job, the lowest state of its columns and indexes, and the

@@ -119,24 +119,36 @@ func (w *collider) edit(row, edit storedRow) []serial.Statement {
 	return statements(w.update(edit, row))
 }
 
-// shift adds a number to a column of several rows, or returns nil if the column is no number.
+// offset is a number to add to a column.
+type offset struct {
+	column *smith.Column
+	by     int
+}
+
+// canShift reports whether c is an assignable number from which no unique key is computed. Such a key
+// might need another order of the rows.
+func (w *collider) canShift(c *smith.Column) bool {
+	isComputedKey := func(o *smith.Column) bool { return o != c && (w.inUniqueKey(o, false) || w.inUniqueKey(o, true)) }
+	return w.canAssign(c) && isNumber(c) && !slices.ContainsFunc(w.table.WithDependents(c), isComputedKey)
+}
+
+// shift adds numbers to columns of several rows, or returns nil if no column allows that.
 //
 // If one row gets the old key of another, the order of the rows and their regions decide whether
 // the statement finds a duplicate. The database may therefore refuse it. The reference takes the rows
-// in the order in which each key is free before it is needed.
-func (w *collider) shift(c *smith.Column, by int, rows ...storedRow) []serial.Statement {
-	if !w.canAssign(c) || !isNumber(c) {
+// in the order in which each key is free before it is needed. All offsets must need the same order.
+func (w *collider) shift(offsets []offset, rows ...storedRow) []serial.Statement {
+	offsets = lists.Filter(offsets, func(o offset) bool { return w.canShift(o.column) })
+	if len(offsets) == 0 {
 		return nil
 	}
-	for _, computed := range w.table.WithDependents(c) {
-		if computed != c && (w.inUniqueKey(computed, false) || w.inUniqueKey(computed, true)) {
-			return nil // that key may need another order
-		}
+	edit := storedRow{values: map[*smith.Column]string{}}
+	for _, o := range offsets {
+		edit.values[o.column] = fmt.Sprintf("%s + %d", o.column.Name, o.by)
 	}
-	edit := assign(c, fmt.Sprintf("%s + %d", c.Name, by))
 	edit.region = w.g.optional(30, w.newRegion())
 	sql := w.update(edit, rows...)
-	sql.reference += fmt.Sprintf(" ORDER BY %s%s LIMIT %d", c.Name, sqltext.If(by > 0, " DESC"), candidateValues)
+	sql.reference += fmt.Sprintf(" ORDER BY %s%s LIMIT %d", offsets[0].column.Name, sqltext.If(offsets[0].by > 0, " DESC"), candidateValues)
 	s := sql.statement()
 	s.Tolerated = []string{codeUnique}
 	return []serial.Statement{s}

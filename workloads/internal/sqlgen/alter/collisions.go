@@ -343,7 +343,7 @@ func (w *collider) move() []serial.Statement {
 func (w *collider) moveSeveral() []serial.Statement {
 	rows := lists.Filter(w.rows[1:], func(storedRow) bool { return w.g.chance(50) })
 	c := pick(w.g, []*smith.Column{w.leadingColumn(), w.candidate()})
-	return w.shift(c, pick(w.g, []int{-candidateValues, candidateValues}), append(rows, w.anyRow())...)
+	return w.shift([]offset{{c, pick(w.g, []int{-candidateValues, candidateValues})}}, append(rows, w.anyRow())...)
 }
 
 // changeValue sets a column to a new value, or the one that it has.
@@ -374,29 +374,36 @@ func (w *collider) copyValue() []serial.Statement {
 	return w.edit(to, assign(c, from.values[c]))
 }
 
-// keyColumn returns a candidate that is unique, or that the job may be making unique.
-func (w *collider) keyColumn() *smith.Column {
-	return pick(w.g, lists.Filter(lists.Filter(w.candidates, w.canAssign), func(c *smith.Column) bool {
+// keyColumns returns the candidates that are unique, or that the job may be making unique.
+func (w *collider) keyColumns() []*smith.Column {
+	return lists.Filter(lists.Filter(w.candidates, w.canAssign), func(c *smith.Column) bool {
 		return c.Counter || c == w.column || w.inUniqueKey(c, false) || w.inUniqueKey(c, true)
-	}))
+	})
 }
 
-// takeOverKey returns a statement in which one row gets the old key of another.
+// takeOverKey returns a statement in which one row gets the old key of another. It takes one key,
+// or all secondary keys, each of which has an index of its own that a job may be filling.
 func (w *collider) takeOverKey() []serial.Statement {
 	taker, giver := w.twoRows()
-	c := w.keyColumn()
-	from, hasFrom := taker.number(c)
-	to, hasTo := giver.number(c)
-	if !hasFrom || !hasTo {
-		return nil
+	columns := lists.Filter(w.keyColumns(), func(c *smith.Column) bool { return !inPrimaryKey(w.table, c) })
+	if len(columns) == 0 || w.g.chance(35) {
+		columns = []*smith.Column{pick(w.g, w.keyColumns())}
 	}
-	return w.shift(c, to-from, taker, giver)
+	var offsets []offset
+	for _, c := range columns {
+		from, hasFrom := taker.number(c)
+		to, hasTo := giver.number(c)
+		if hasFrom && hasTo && from != to {
+			offsets = append(offsets, offset{c, to - from})
+		}
+	}
+	return w.shift(offsets, taker, giver)
 }
 
 // swapKeys exchanges the keys of two rows by way of a third value.
 func (w *collider) swapKeys() []serial.Statement {
 	a, b := w.twoRows()
-	c := w.keyColumn()
+	c := pick(w.g, w.keyColumns())
 	aside := assign(c, w.newValue(c))
 	return statements(w.update(aside, a), w.update(assign(c, a.values[c]), b), w.update(assign(c, b.values[c]), a.with(aside)))
 }

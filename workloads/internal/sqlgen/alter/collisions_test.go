@@ -54,7 +54,7 @@ func TestTwinHasTheNewKeyOfTheFirstRow(t *testing.T) {
 func TestReferenceFreesEachKeyBeforeItIsNeeded(t *testing.T) {
 	w := twoColumns([]string{"100", "1"}, []string{"200", "2"})
 	for by, want := range map[int]string{1: "ORDER BY v DESC LIMIT", -1: "ORDER BY v LIMIT"} {
-		if s := w.shift(w.column, by, w.rows...)[0]; !strings.Contains(s.Reference, want) || strings.Contains(s.SQL, "ORDER") {
+		if s := w.shift([]offset{{w.column, by}}, w.rows...)[0]; !strings.Contains(s.Reference, want) || strings.Contains(s.SQL, "ORDER") {
 			t.Errorf("the database runs %s, and the reference %s", s.SQL, s.Reference)
 		}
 	}

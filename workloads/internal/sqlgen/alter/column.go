@@ -7,6 +7,7 @@ import (
 	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/internal/sqlgen/serial"
 	"simulacrum/workloads/internal/sqlgen/smith"
+	"simulacrum/workloads/internal/sqltext"
 )
 
 // Tables keep between minColumns and maxColumns columns.
@@ -160,6 +161,7 @@ func conversions(from smith.Type) []conversion {
 	return all
 }
 
+// alterType returns a random conversion of a column, or nil. It may drop the column's default instead.
 func (g *Generator) alterType(t *smith.Table) *Change {
 	c := g.columnToAlter(t)
 	if c == nil || c.VolatileDefault && c != g.focus || g.opts.Postgres && g.hasDependents(t, c) {
@@ -174,6 +176,9 @@ func (g *Generator) alterType(t *smith.Table) *Change {
 	if !c.Computed.IsZero() { // the new values must still be those of the expression
 		candidates = lists.Filter(candidates, func(conv conversion) bool { return conv.using == "" && c.Type.Modifier == "" })
 	}
+	if c.Virtual { // a value that is too long would fail only in the plans that compute the column
+		candidates = lists.Filter(candidates, func(conv conversion) bool { return conv.to.Modifier == "" })
+	}
 	if len(candidates) == 0 {
 		return nil
 	}
@@ -183,13 +188,23 @@ func (g *Generator) alterType(t *smith.Table) *Change {
 		change.Kind = "column default"
 		return change
 	}
-	command := fmt.Sprintf("ALTER COLUMN %s TYPE %s", c.Name, conv.to.SQL())
-	if conv.using != "" {
-		command += " USING " + fmt.Sprintf(conv.using, c.Name)
+	return convertColumn(t, c, conv)
+}
+
+// convertColumn returns the change that applies a conversion to c.
+func convertColumn(t *smith.Table, c *smith.Column, conv conversion) *Change {
+	if conv.using == "" {
+		return setType(t, c, conv.to, "")
 	}
+	return setType(t, c, conv.to, fmt.Sprintf(conv.using, c.Name))
+}
+
+// setType returns ALTER COLUMN TYPE. using is the expression for the new values, or "".
+func setType(t *smith.Table, c *smith.Column, to smith.Type, using string) *Change {
+	command := fmt.Sprintf("ALTER COLUMN %s TYPE %s%s", c.Name, to.SQL(), sqltext.Clause(" USING ", using))
 	names := smith.ColumnNames(t.WithDependents(c))
 	effects := serial.Change{Names: names, Transient: []string{classData, codeUnique}, Writes: names, Reads: names}
-	change := alterTable(t, command, effects, func() { c.Type = conv.to })
+	change := alterTable(t, command, effects, func() { c.Type = to })
 	change.Copies = true
 	return change
 }

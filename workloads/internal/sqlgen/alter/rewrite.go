@@ -41,7 +41,7 @@ const (
 	// candidateValues is so large that rows seldom collide unless a write intends it.
 	candidateValues = 900
 	// rewriteStages is the number of changes that share the cost of creating a table.
-	rewriteStages = 5
+	rewriteStages = 4
 )
 
 // RewriteTrial returns a trial whose jobs rewrite the keys, indexes and columns of a tiny table. Its
@@ -53,7 +53,7 @@ func (g *Generator) RewriteTrial(spaces *space.Set) *Trial {
 	return tr
 }
 
-// Rewrites reports whether the trial comes from RewriteTrial.
+// Rewrites reports whether the trial comes from RewriteTrial, or belongs to a Pair.
 func (tr *Trial) Rewrites() bool { return tr.rewrite != nil }
 
 func (g *Generator) integerColumn(notNull bool) *smith.Column {
@@ -212,7 +212,7 @@ func (r *rewrite) createTables() *Step {
 // load returns the statement that inserts the first rows. Those of group 0 duplicate the partial unique keys of others.
 func (r *rewrite) load() serial.Statement {
 	w := r.newCollider(nil)
-	for i := range rewriteRows {
+	for i := range r.table.Rows {
 		row := w.newRow()
 		row.values[r.group] = untyped((i + 1) % groups)
 		for _, c := range r.candidates[1:] {

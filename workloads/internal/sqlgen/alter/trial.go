@@ -26,7 +26,7 @@ type Trial struct {
 	columnKind string
 	// addsColumn is set if ADD COLUMN creates the column, and not CREATE TABLE.
 	addsColumn bool
-	// rewrite is set by RewriteTrial, whose trials have no plan.
+	// rewrite is set in rewrite trials and pairs, which have no plan.
 	rewrite *rewrite
 	// nextKey is above the counter of every row.
 	nextKey int

@@ -18,6 +18,8 @@ type dependent struct {
 	accepts func(smith.Type) bool
 	// readsValues is set if the object needs a column that has the same values on the reference.
 	readsValues bool
+	// needsTable is set if the object links the column to a second table, which is not in the model.
+	needsTable bool
 }
 
 func dependents() []dependent {
@@ -36,8 +38,8 @@ func dependents() []dependent {
 		{name: "index predicate", create: index(func(x *smith.Index, c *smith.Column) bool { return x.Where.Uses(c) })},
 		{name: "computed column", create: (*Trial).addComputed},
 		{name: "check constraint", create: (*Trial).addCheck, readsValues: true},
-		{name: "reference to a parent", create: (*Trial).addParent, readsValues: true},
-		{name: "reference from a child", create: (*Trial).addChild, readsValues: true},
+		{name: "reference to a parent", create: (*Trial).addParent, readsValues: true, needsTable: true},
+		{name: "reference from a child", create: (*Trial).addChild, readsValues: true, needsTable: true},
 		{name: "view", create: (*Trial).addView, readsValues: true},
 		{name: "policy", create: (*Trial).addPolicy},
 		{name: "function", create: (*Trial).addFunction, readsValues: true},

@@ -17,6 +17,8 @@ type heldJob struct {
 	change *alter.Change
 	task   env.Task // that runs the job
 	steps  []string // that it has reached, without repetitions
+	// isPair is set if the job meets only rivals, and no writes.
+	isPair bool
 
 	// nextRival returns a change to make between two steps. rivals is the number that are still to come,
 	// and rivalPercent the chance that one comes at a step.
@@ -146,6 +148,10 @@ func (w *Workload) holdJob(t env.Task, step string) {
 
 // meetStep does what is due before a step of a job. It may call release to let the step begin earlier.
 func (c *client) meetStep(j *heldJob, step string, release func()) {
+	if j.isPair {
+		c.meetPairStep(j, step)
+		return
+	}
 	j.started++
 	j.delayAfter = 0
 	isNew := !slices.Contains(j.steps, step)
@@ -161,7 +167,7 @@ func (c *client) meetStep(j *heldJob, step string, release func()) {
 		}
 	case j.nextRival != nil && c.chance(70): // the rivals are the subject of this job
 	case isChunk:
-		c.collide(j, 2)
+		c.collide(j, 1+c.Rand.IntN(2))
 	case j.started == 1 || c.chance(40): // few, because a later write can repair what an earlier one got wrong
 		c.collide(j, 1)
 	}
@@ -183,12 +189,12 @@ func (c *client) meetStep(j *heldJob, step string, release func()) {
 
 // startRival has another client change the schema. It returns when that change has ended, or when
 // its job waits for the held one, so that either of them can finish first. A single writer makes
-// the whole change itself.
-func (c *client) startRival(j *heldJob) {
+// the whole change itself. The result is the change, or nil if the trial has none.
+func (c *client) startRival(j *heldJob) *alter.Step {
 	j.rivals--
 	s := j.nextRival()
 	if s == nil {
-		return
+		return nil
 	}
 	r := &rival{Step: s, stepsAhead: math.MaxInt}
 	j.rival = r
@@ -200,7 +206,7 @@ func (c *client) startRival(j *heldJob) {
 	}
 	if c.writers() == 1 {
 		run(c)
-		return
+		return s
 	}
 	if j.trial.Rewrites() && c.chance(60) {
 		r.stepsAhead = c.Rand.IntN(1 + c.Rand.IntN(cancelSteps/2))
@@ -211,6 +217,7 @@ func (c *client) startRival(j *heldJob) {
 		limit = rivalLimit
 	}
 	waitUntil(c.task, limit, func() bool { return j.rival == nil || r.waiting })
+	return s
 }
 
 // delayJob has a client write in the middle of a step, such as between the backfill's read
@@ -244,10 +251,13 @@ func (c *client) collisions(j *heldJob, n int) []alter.Collision {
 	if j.rival != nil {
 		open = append(open, j.rival.Change)
 	}
-	return j.trial.Collisions(n, j.step(), open, func(s serial.Statement) [][]string {
-		rows, _ := c.inspect(s.SQL) // without rows, the write is an insert
-		return rows
-	})
+	return j.trial.Collisions(n, j.step(), open, c.readRows)
+}
+
+// readRows returns the rows of a query that is not replayed, or none if it fails.
+func (c *client) readRows(s serial.Statement) [][]string {
+	rows, _ := c.inspect(s.SQL) // generators must handle an empty table anyway
+	return rows
 }
 
 // collide runs at most n writes of a rewrite trial, in one transaction or statement by statement.

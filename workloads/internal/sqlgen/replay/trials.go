@@ -30,7 +30,7 @@ const (
 	// writeDraws is how often a kind of write is tried until it affects a row.
 	writeDraws = 2
 	// rivalPercent is the share of the jobs of rewrite trials that meet other schema changes.
-	rivalPercent = 60
+	rivalPercent = 45
 	// maxRivals is small, because a rival that makes a job fail hides the effects of the others.
 	maxRivals = 4
 )
@@ -64,17 +64,21 @@ func (c *client) writeDuring(j *heldJob, limit int) {
 // serveTrials runs the request of a job, if there is one.
 func (c *client) serveTrials() bool { return len(c.requests) == 0 || !c.serve().interrupted() }
 
-// runTrial runs one trial. It returns false if a fault ended it.
+// runTrial runs some pairs and one trial. It returns false if a fault ended them.
 func (c *client) runTrial() bool {
 	c.inTrial = true
 	defer func() { c.inTrial = false }()
 	c.settleLost(false)
 	// The objects of the last trial stay for the checks at the end of the run.
-	if c.trial != nil && !c.runChanges([]*alter.Change{{Statements: c.trial.Drop()}}, true, false) {
+	if !c.dropTrials() {
+		return false
+	}
+	if !c.runPairs() {
+		c.trials++ // the same pairs might fail again
 		return false
 	}
 	tr := c.nextTrial()
-	c.trial = tr
+	c.undropped = append(c.undropped, tr)
 	stages := tr.Stages()
 	create := stages[0].Steps[0]()
 	if !c.runStep(create, false) {
@@ -97,7 +101,36 @@ func (c *client) runTrial() bool {
 		a.commit()
 	})
 	c.audited = c.audited || a.acknowledged
+	if a.acknowledged && tr.Rewrites() {
+		return c.runViolation(tr)
+	}
 	return a.acknowledged
+}
+
+// dropTrials drops the objects of earlier trials. It returns false if a fault ended that.
+func (c *client) dropTrials() bool {
+	var drops []serial.Statement
+	for _, tr := range c.undropped {
+		drops = append(drops, tr.Drop()...)
+	}
+	if len(drops) > 0 && !c.runChanges([]*alter.Change{{Statements: drops}}, true, false) {
+		return false
+	}
+	c.undropped = nil
+	return true
+}
+
+// runViolation runs a change that one row should make fail, and audits the rows if it succeeds. It
+// returns false if a fault ended it.
+func (c *client) runViolation(tr *alter.Trial) bool {
+	s := tr.Violation(c.readRows)
+	if s == nil {
+		return true
+	}
+	if !c.prepareStep(s) || !c.runStep(s, false) {
+		return false
+	}
+	return !c.isLatestChange(s) || c.audit(tr.AuditRows)
 }
 
 func (c *client) nextTrial() *alter.Trial {
@@ -153,11 +186,7 @@ func (c *client) runRewrite(tr *alter.Trial, stage alter.Stage) bool {
 	if j.started == 0 && !c.isLatestChange(s) { // it was refused
 		return true
 	}
-	return c.transact(func(a *attempt) {
-		a.control("BEGIN")
-		tr.AuditRows(a.queries(math.MaxInt))
-		a.commit()
-	}).acknowledged
+	return c.audit(tr.AuditRows)
 }
 
 // runHeld runs a change whose job stops before each step. It reports whether the model still describes the database.
@@ -218,14 +247,8 @@ func (c *client) runTogether(tr *alter.Trial, steps []func() *alter.Step) bool {
 			if s == nil {
 				continue
 			}
-			a.runAll(s.Before)
-			if a.runAll(s.Statements[:1]) {
-				a.runAll(slices.Concat(s.Statements[1:], s.Checks))
-				s.Commit()
+			if a.runChange(s) {
 				changes++
-			}
-			if a.err == nil {
-				s.Answered(false)
 			}
 			if c.chance(50) {
 				a.runWrites(tr)
@@ -237,6 +260,24 @@ func (c *client) runTogether(tr *alter.Trial, steps []func() *alter.Step) bool {
 		c.schemaChanges += changes
 	}
 	return a.acknowledged
+}
+
+// runChange runs a change in an open transaction, and reports whether it has succeeded. It then
+// updates the model at once. s may be nil.
+func (a *attempt) runChange(s *alter.Step) bool {
+	if s == nil {
+		return false
+	}
+	a.runAll(s.Before)
+	succeeded := a.runAll(s.Statements[:1])
+	if succeeded {
+		a.runAll(slices.Concat(s.Statements[1:], s.Checks))
+		s.Commit()
+	}
+	if a.err == nil {
+		s.Answered(false)
+	}
+	return succeeded
 }
 
 // runAll runs statements until one fails, and reports whether none did.

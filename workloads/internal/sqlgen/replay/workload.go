@@ -44,9 +44,9 @@ type Workload struct {
 	ready    bool
 	// routinesNamed is set once the names are drawn. Every attempt of the set-up must use the same.
 	routinesNamed bool
-	trial         *alter.Trial // the latest one, if Replay.Steps is set
-	trials        uint64       // that have started
-	inTrial       bool         // the other clients must stay to serve its jobs
+	undropped     []*alter.Trial // whose objects exist, if Replay.Steps is set
+	trials        uint64         // that have started
+	inTrial       bool           // the other clients must stay to serve its jobs
 	held          *heldJob
 	playback      *playback // replaces the generators if it is not nil
 

@@ -1,0 +1,52 @@
+package alter
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"simulacrum/sim/space"
+	"simulacrum/workloads/internal/sqlgen/serial"
+	"simulacrum/workloads/internal/sqlgen/smith"
+)
+
+func TestEachJobOfARoundHasRivalsOnItsColumn(t *testing.T) {
+	g := New(smith.New(smith.BasicCatalog(), smith.Options{Enable: smith.AllFeatures}), Options{})
+	met := map[[2]string]bool{}
+	for n := range g.pairPlans() {
+		p := g.PairNumber(uint64(n), &space.Set{})
+		p.Create()
+		if p.Job() == nil {
+			t.Fatalf("pair %d has no job of the kind %q", n, p.first.name)
+		}
+		hasColumn := func(s serial.Statement) bool { return strings.Contains(s.SQL, p.column.Name) }
+		for s := p.Rival(); s != nil; s = p.Rival() {
+			if slices.ContainsFunc(s.Statements, hasColumn) {
+				met[[2]string{p.first.name, s.Kind}] = true
+			}
+		}
+	}
+	for _, p := range g.pairPlans() {
+		for _, rival := range []string{"drop column", "comparable type", "alter primary key"} {
+			if !met[[2]string{p.first.name, rival}] {
+				t.Errorf("the job %q has not met %q", p.first.name, rival)
+			}
+		}
+	}
+}
+
+func TestViolationChangesOneRow(t *testing.T) {
+	rows := [][]string{{"100", "1"}, {"200", "2"}}
+	w := twoColumns(rows...)
+	w.Trial.rewrite = w.rewrite
+	var text string
+	for range 50 {
+		s := w.Violation(func(serial.Statement) [][]string { return rows })
+		text += slices.Concat(s.Before, s.Statements)[0].SQL + "\n"
+	}
+	for _, want := range []string{"USING CASE WHEN k IN ('200') THEN '100' ELSE k END", "UPDATE t SET v = '1' WHERE k IN ('200')"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("no violation has %s", want)
+		}
+	}
+}
