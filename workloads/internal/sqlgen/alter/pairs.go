@@ -52,7 +52,7 @@ func removals() []pairKind {
 	}
 }
 
-// alterations returns the changes that keep the column, but can invalidate what a job has checked or copied.
+// alterations returns the changes that keep the column, but replace the indexes that store it.
 func alterations() []pairKind {
 	convert := func(to, using string) func(*rewrite) *Change {
 		return func(r *rewrite) *Change { return r.convert(conversion{smith.Type{Name: to}, using}) }
@@ -63,9 +63,15 @@ func alterations() []pairKind {
 		{"incomparable type", convert("text", "%s::TEXT"), (*rewrite).isNullable},
 		{"alter primary key", (*rewrite).makePrimaryKey, func(r *rewrite) bool { return r.column.NotNull }},
 		{"locality", (*rewrite).changeLocality, onAnyTable},
+		{"truncate", (*rewrite).truncate, nil},
+	}
+}
+
+// descriptorEdits returns the changes of the column that touch no row, and that most jobs survive.
+func descriptorEdits() []pairKind {
+	return []pairKind{
 		{"column nullability", onColumn((*Generator).alterNullability), nil},
 		{"rename", onColumn((*Generator).rename), nil},
-		{"truncate", (*rewrite).truncate, nil},
 	}
 }
 
@@ -97,7 +103,9 @@ func foreignKeyJobs() []pairKind {
 	}
 }
 
-func allRivals() []pairKind { return slices.Concat(removals(), alterations(), additions()) }
+func allRivals() []pairKind {
+	return slices.Concat(removals(), alterations(), descriptorEdits(), additions())
+}
 
 // pairPlans returns one round of pairs without their tables. Each kind of job meets each class of rivals.
 //
@@ -114,11 +122,12 @@ func (g *Generator) pairPlans() (plans []Pair) {
 	// Two additions seldom conflict, so they are left to the rewrite trials.
 	addingJobs := slices.Concat(additions(), foreignKeyJobs())
 	add(addingJobs, removals(), 2)
-	add(alterations(), removals(), 2)
-	add(alterations(), alterations(), 3)
+	add(alterations(), descriptorEdits(), 2)
+	add(alterations(), alterations(), 1)
+	add(removals(), allRivals(), 8)
 	for range 2 { // these have more rivals than one pair can try
-		add(addingJobs, alterations(), 5)
-		add(removals(), allRivals(), 6)
+		add(addingJobs, slices.Concat(alterations(), descriptorEdits()), 5)
+		add(alterations(), removals(), 1)
 	}
 	for range 4 { // an alteration survives almost no addition
 		add(alterations(), additions(), 1)
@@ -227,7 +236,7 @@ func (p *Pair) Audit(run QueryFunc) {
 // ConflictPair returns a pair that begins with two writes instead of a job. They insert the same unique
 // value, so the second waits for the transaction of the first, which can then run the rivals.
 func (g *Generator) ConflictPair(spaces *space.Set) (p *Pair, first, second serial.Statement) {
-	p = &Pair{first: pairKind{name: "waiting write"}, rivals: slices.Concat(removals(), alterations()), Accepts: 4}
+	p = &Pair{first: pairKind{name: "waiting write"}, rivals: slices.Concat(removals(), alterations(), descriptorEdits()), Accepts: 4}
 	p.draw(g.newTrial(spaces), (*rewrite).isUnique)
 	w := p.rewrite.newCollider(nil)
 	shared := assign(p.column, untyped(candidateValues))

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// pairsPerTrial is the number of pairs before each trial. With regions, a pair costs
+	// pairsPerTrial is the number of pairs between two trials. With regions, a pair costs
 	// much more, since it waits for other nodes and splits ranges.
 	pairsPerTrial, regionalPairsPerTrial = 3, 1
 	// pairStepPercent is the chance that the rivals of a pair come at a step. Most jobs have two to five.
@@ -31,7 +31,8 @@ func (w *Workload) runsPairs() bool { return !w.locksTables && w.writers() > 0 }
 
 // runPairs runs the pairs that precede the next trial. It returns false if a fault ended one.
 func (c *client) runPairs() bool {
-	if !c.runsPairs() {
+	// The first trial starts at once, so that its writes meet the faults at the start of the run.
+	if !c.runsPairs() || c.trials == 0 {
 		return true
 	}
 	count := uint64(pairsPerTrial)
@@ -98,7 +99,7 @@ func mayBeLastStep(step string) bool {
 
 // runConflict changes a table in a transaction for whose row another client's write is waiting. That
 // write keeps its descriptor lease, so the commit waits until the lease expires. The write then continues
-// with a descriptor that is no longer valid. runConflict returns false if a fault ended it.
+// with an outdated descriptor. runConflict returns false if a fault ended it.
 func (c *client) runConflict() bool {
 	p, first, second := c.generator().ConflictPair(c.Spaces)
 	if !c.createPair(p) {
