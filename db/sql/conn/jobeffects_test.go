@@ -109,8 +109,7 @@ func TestCopyIsDroppedWithColumnOfEqualIndex(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			w := sqltest.With(t, 1, leases)
 			s := openSession(t, w, 0)
-			s.run("CREATE TABLE t (k INT PRIMARY KEY, o INT NOT NULL, v INT, s INT); CREATE UNIQUE INDEX i ON t (v)")
-			s.run(c.before)
+			s.run("CREATE TABLE t (k INT PRIMARY KEY, o INT NOT NULL, v INT, s INT); CREATE UNIQUE INDEX i ON t (v); " + c.before)
 			resume := startPausedJob(t, w, "ALTER TABLE t "+c.change)
 			advancePausedJob(t, w) // the copies become write-only
 			s.run(c.during)
