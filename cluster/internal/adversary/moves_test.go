@@ -42,7 +42,7 @@ func onIdleCluster(t *testing.T, fn func(env.Task, *adversary.Test)) {
 	}
 	x := adversary.New(cfg)
 	for task := w.Sim.Go("test", func(task env.Task) { fn(task, x) }); !task.Done(); {
-		w.Sleep(time.Second)
+		w.Sim.RunUntil(w.Sim.Now().Add(time.Second)) // w.Sleep needs a node that stays up
 	}
 }
 
