@@ -18,6 +18,7 @@ import (
 // needs, and no client writes during the job.
 type Pair struct {
 	*Trial
+	visits *space.Counter
 	first  pairKind
 	rivals []pairKind // that have not run yet, in random order
 	// Accepts is the number of rivals that should succeed.
@@ -142,13 +143,14 @@ func (g *Generator) PairNumber(n uint64, spaces *space.Set) *Pair {
 	perRound := uint64(len(plans))
 	order := rand.New(rand.NewPCG(n/perRound, 0)).Perm(len(plans))
 	p := &plans[order[n%perRound]]
-	p.draw(g.newTrial(spaces), p.first.isJob)
+	p.draw(g, spaces, p.first.isJob)
 	return p
 }
 
 // draw completes a plan with an order of its rivals, and with a table that fits.
-func (p *Pair) draw(tr *Trial, fits func(*rewrite) bool) {
-	p.Trial = tr
+func (p *Pair) draw(g *Generator, spaces *space.Set, fits func(*rewrite) bool) {
+	p.Trial = g.newTrial(spaces)
+	p.visits = pairSpace(spaces)
 	p.g.Smith.Rand.Shuffle(len(p.rivals), func(i, j int) { p.rivals[i], p.rivals[j] = p.rivals[j], p.rivals[i] })
 	p.drawTable(fits)
 }
@@ -211,8 +213,8 @@ func (p *Pair) Rival() *Step {
 		if c := k.generate(r); c != nil {
 			c.Kind = k.name
 			r.sometimesAtOnce(c)
-			p.spaces.pairs.AddValue(0, p.first.name)
-			return &Step{Change: c, count: func(bool) { p.spaces.pairs.Fill(p.first.name, k.name) }}
+			p.visits.AddValue(0, p.first.name)
+			return &Step{Change: c, count: func(bool) { p.visits.Fill(p.first.name, k.name) }}
 		}
 	}
 	return nil
@@ -237,7 +239,7 @@ func (p *Pair) Audit(run QueryFunc) {
 // value, so the second waits for the transaction of the first, which can then run the rivals.
 func (g *Generator) ConflictPair(spaces *space.Set) (p *Pair, first, second serial.Statement) {
 	p = &Pair{first: pairKind{name: "waiting write"}, rivals: slices.Concat(removals(), alterations(), descriptorEdits()), Accepts: 4}
-	p.draw(g.newTrial(spaces), (*rewrite).isUnique)
+	p.draw(g, spaces, (*rewrite).isUnique)
 	w := p.rewrite.newCollider(nil)
 	shared := assign(p.column, untyped(candidateValues))
 	first = w.insert("INSERT", w.newRow().with(shared)).statement()

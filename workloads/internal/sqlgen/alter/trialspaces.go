@@ -10,7 +10,7 @@ import (
 
 // trialSpaces count which features have met in the trials of a run.
 type trialSpaces struct {
-	changes, columns, steps, collisions, rivals, pairs *space.Counter
+	changes, columns, steps, collisions, rivals *space.Counter
 }
 
 func newTrialSpaces(set *space.Set) trialSpaces {
@@ -29,13 +29,6 @@ func newTrialSpaces(set *space.Set) trialSpaces {
 			Axes: []space.Axis{
 				{Name: "job", Open: true},
 				{Name: "second change", Values: lists.Map(rewriteKinds(), rewriteName)},
-			},
-		}),
-		pairs: set.Counter(&space.Space{
-			Name: "changes of one column",
-			Axes: []space.Axis{
-				{Name: "job", Open: true},
-				{Name: "second change", Values: lists.Map(allRivals(), func(k pairKind) string { return k.name })},
 			},
 		}),
 		changes: set.Counter(&space.Space{
@@ -69,6 +62,17 @@ func newTrialSpaces(set *space.Set) trialSpaces {
 			},
 		}),
 	}
+}
+
+// pairSpace returns the counter of pairs. It is not in trialSpaces, because runs with table locks have no pairs.
+func pairSpace(set *space.Set) *space.Counter {
+	return set.Counter(&space.Space{
+		Name: "changes of one column",
+		Axes: []space.Axis{
+			{Name: "job", Open: true},
+			{Name: "second change", Values: lists.Map(allRivals(), func(k pairKind) string { return k.name })},
+		},
+	})
 }
 
 // withoutJob returns the dependents whose creation never needs a job.
