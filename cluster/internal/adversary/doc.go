@@ -6,6 +6,7 @@
 //	points.go                holds a task before or after a batch, at a wait or at a probe
 //	moves.go                 what happens meanwhile: a conflict, a split, a lost message, a crash
 //	lag.go, interrupt.go     moves of several steps: a lagging follower, one range operation within another
+//	backlog.go, stores.go    several range changes that reach a node at once; stalled disks and graceful stops
 //	late.go                  late copies of requests, and timestamps ahead of the clock
 //	solo.go                  rounds without contention, in which all copies arrive at one step
 //	model.go                 replays each attempt on the versions that the Raft logs have committed
