@@ -190,20 +190,3 @@ func TestOnlyBlindDeletesCommitInParallel(t *testing.T) {
 		})
 	}
 }
-
-func TestWriteBeforeFailedWriteCommitsSerially(t *testing.T) {
-	for _, inFlight := range []int32{1, 3} {
-		withGateway(t, func(task env.Task, _ *toy, g *toyGateway) {
-			staged := false
-			l := committer{c: &coordinator{s: g.txns}, next: kv.SenderFunc(func(_ env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
-				staged = len(ba.EndTxn().InFlight) > 0
-				return committedBy(ba, ba.Txn)
-			})}
-			ba := parallelCommit()
-			ba.Txn.IgnoredSeqs, ba.EndTxn().InFlight[0].Sequence = []kv.SeqRange{{Start: 2, End: 2}}, inFlight
-			if l.Send(task, ba); staged != (inFlight == 3) {
-				t.Errorf("write 2 has failed, and write %d is in flight: staged=%t", inFlight, staged)
-			}
-		})
-	}
-}

@@ -100,6 +100,7 @@ var coordinatorRules = fieldrule.Table[coordinator]{
 			return w.Sequence > c.seq.last || c.txn.SeqIgnored(w.Sequence)
 		})
 	}),
+	fieldrule.Always("pipe.abandoned", "is empty without locks", func(c *coordinator) bool { return c.pipe.abandoned.empty() || !c.pipe.footprint.empty() }),
 	fieldrule.Always("pipe.bytes pipe.proven reads.leaves", "is not negative", func(c *coordinator) bool { return min(c.pipe.bytes, c.pipe.proven, c.reads.leaves) >= 0 }),
 	fieldrule.Always("busy", "has one permit", func(c *coordinator) bool { return c.busy.Free <= 1 }),
 	fieldrule.Always("heart.beat", "is empty or the present ID", func(c *coordinator) bool { return c.heart.beat == kv.TxnID{} || c.heart.beat == c.txn.ID }),

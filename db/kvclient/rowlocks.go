@@ -56,31 +56,40 @@ func lockedSpans(requests []kv.Request) (spans []keys.Span) {
 	return spans
 }
 
-// releasedPerBatch limits the size of a command that releases locks.
-const releasedPerBatch = 256
-
 // releaseIgnored releases the locks in the spans that rolled-back requests have taken. After an
 // error the remaining ones are held until the transaction ends, which is safe.
 func (c *coordinator) releaseIgnored(t env.Task, spans []keys.Span) {
 	u := kv.LockUpdate{Txn: c.txn.TxnMeta, Status: kv.Pending, IgnoredSeqs: c.txn.IgnoredSeqs}
 	u.Txn.WriteTS = hlc.Timestamp{} // the other intents stay where they are
-	for len(spans) > 0 {
+	_ = resolveInBatches(u, spans, func(requests []kv.Request) *kv.BatchResponse {
 		c.s.p.Probe(rules.LocksReleasedAtSavepoint)
-		ba := &kv.BatchRequest{Header: kv.Header{Gateway: c.s.gateway, MaxKeys: releasedPerBatch, Deadline: maxReleaseWait}}
-		for _, u.Span = range spans[:min(len(spans), releasedPerBatch)] {
-			ba.Requests = append(ba.Requests, kv.ResolveRequest(u, false))
+		header := kv.Header{Gateway: c.s.gateway, MaxKeys: resolvedPerBatch, Deadline: maxReleaseWait}
+		return c.s.below.Send(t, &kv.BatchRequest{Header: header, Requests: requests})
+	})
+}
+
+// resolvedPerBatch limits the size of a command that updates the locks of an open transaction.
+const resolvedPerBatch = 256
+
+// resolveInBatches applies u to all spans, and returns the first error of send. It may append to spans.
+func resolveInBatches(u kv.LockUpdate, spans []keys.Span, send func([]kv.Request) *kv.BatchResponse) *kv.Error {
+	for len(spans) > 0 {
+		var requests []kv.Request
+		for _, u.Span = range spans[:min(len(spans), resolvedPerBatch)] {
+			requests = append(requests, kv.ResolveRequest(u, false))
 		}
-		br := c.s.below.Send(t, ba)
+		br := send(requests)
 		if br.Err != nil {
-			return
+			return br.Err
 		}
-		spans = spans[len(ba.Requests):]
+		spans = spans[len(requests):]
 		for _, r := range br.Responses {
 			if rest := kv.ResumeOf(r); !rest.IsPoint() {
 				spans = append(spans, rest)
 			}
 		}
 	}
+	return nil
 }
 
 // survives handles the errors after which a transaction with MixedLevels stays active, and reports

@@ -166,6 +166,10 @@ func (ev *toyEval) one(r kv.Request) (kv.Response, *kv.Error) {
 		return &kv.RefreshRangeResponse{}, ev.refresh(r.Span(), r.RefreshFrom)
 	case *kv.QueryIntentRequest:
 		return ev.queryIntent(r)
+	case *kv.ResolveIntentRequest: // a fence, which needs no effect without late copies
+		return &kv.ResolveIntentResponse{}, nil
+	case *kv.ResolveIntentRangeRequest:
+		return &kv.ResolveIntentRangeResponse{}, nil
 	case *kv.QueryTxnRequest:
 		if rec := ev.f.records[r.Txn.ID]; rec != nil {
 			return &kv.QueryTxnResponse{Exists: true, Txn: *rec}, nil
