@@ -125,6 +125,13 @@ type offset struct {
 	by     int
 }
 
+// stillHave returns a condition that selects the rows whose shifted columns have their known values.
+func stillHave(offsets []offset, rows []storedRow) string {
+	return strings.Join(lists.Map(rows, func(row storedRow) string {
+		return strings.Join(lists.Map(offsets, func(o offset) string { return o.column.Name + " = " + row.values[o.column] }), " AND ")
+	}), " OR ")
+}
+
 // canShift reports whether c is an assignable number from which no unique key is computed. Such a key
 // might need another order of the rows.
 func (w *collider) canShift(c *smith.Column) bool {
@@ -148,6 +155,10 @@ func (w *collider) shift(offsets []offset, rows ...storedRow) []serial.Statement
 	}
 	edit.region = w.g.optional(30, w.newRegion())
 	sql := w.update(edit, rows...)
+	if len(offsets) > 1 {
+		// After another write of these rows, two columns might need opposite orders.
+		sql = sql.add(" AND (%s)", stillHave(offsets, rows))
+	}
 	sql.reference += fmt.Sprintf(" ORDER BY %s%s LIMIT %d", offsets[0].column.Name, sqltext.If(offsets[0].by > 0, " DESC"), candidateValues)
 	s := sql.statement()
 	s.Tolerated = []string{codeUnique}

@@ -74,3 +74,12 @@ func TestViolatedConstraintMustNotBeInTheCatalog(t *testing.T) {
 		}
 	}
 }
+
+func TestShiftOfSeveralColumnsSkipsChangedRows(t *testing.T) {
+	w := twoColumns([]string{"100", "1"}, []string{"200", "2"})
+	s := w.shift([]offset{{w.candidates[0], 100}, {w.column, 1}}, w.rows...)[0]
+	const want = " AND (k = '100' AND v = '1' OR k = '200' AND v = '2')"
+	if !strings.Contains(s.SQL, want) || !strings.Contains(s.Reference, want) {
+		t.Errorf("the database runs %s, and the reference %s", s.SQL, s.Reference)
+	}
+}

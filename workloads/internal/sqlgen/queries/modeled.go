@@ -73,7 +73,7 @@ func (m Modeled) prepare(rng *rand.Rand, statements []sqlmodel.Statement, first 
 		if (s.Kind == sqlmodel.Query || s.Kind == sqlmodel.Write) && rng.IntN(2+len(s.SQL)/200) == 0 && !slices.Contains(s.Codes, "42P10") {
 			// The target of ON CONFLICT must match an index, which must exist by then.
 			end, at := len(s.SQL), earliest
-			if target := strings.Index(s.SQL, " ON CONFLICT "); target >= 0 && !strings.Contains(s.SQL, " ON CONFLICT DO") {
+			if target := firstConflictTarget(s.SQL); target >= 0 {
 				end, at = target, len(out)
 			}
 			text, arguments := withPlaceholders(s.SQL[:end], rng.Uint64()|rng.Uint64())
@@ -88,6 +88,13 @@ func (m Modeled) prepare(rng *rand.Rand, statements []sqlmodel.Statement, first 
 		}
 	}
 	return out
+}
+
+// firstConflictTarget returns the offset of the first ON CONFLICT that has a target, or -1.
+func firstConflictTarget(sql string) int {
+	const withoutTarget = " ON CONFLICT DO"
+	blanked := strings.ReplaceAll(sql, withoutTarget, strings.Repeat(" ", len(withoutTarget)))
+	return strings.Index(blanked, " ON CONFLICT ")
 }
 
 // withoutUnusedPrepares returns the script without the prepared statements that neither it nor last executes.
