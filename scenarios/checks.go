@@ -56,7 +56,7 @@ func CheckDocs() []CheckDoc {
 		{"concurrency", "latches and locks exclude conflicting requests and wake their waiters; the timestamp cache forgets no read"},
 		{"raft-log", "a Raft log and its entry cache return the same as raft.MemoryStorage"},
 		{"adversary", "each key-value response follows from the committed versions, which are exactly the writes of committed transactions; no client waits forever"},
-		{"waits", "a call waits only for a session that is still at work, or for a bounded time after a fault; time-outs apply, and waiters keep their order"},
+		{"waits", "a call waits only for a session that is still at work, or for a bounded time after a fault; time-outs apply, waiters keep their order, deadlocks have no needless victim, schema changes make progress, and a batch goes to all its ranges at once"},
 		{"swarm", "the workload could repeat the random choices that a kept file stores; if not, the run is unknown"},
 		{"session-rows", "each generated SQL session leaves the rows of its last commit"},
 		{"tpcc", "TPC-C's consistency conditions hold after loading, and at the end"},

@@ -30,7 +30,7 @@ func (x *RaftLog) readFromFailingDisk(t env.Task) {
 	x.log("disk read %d fails", x.fs.countdown)
 	defer func() {
 		x.fs.countdown = 0
-		if p := recover(); p != nil && p != (injectedExit{}) {
+		if p := recover(); p != nil && p != (injectedExit{}) { //determinism:ok any other panic still reaches the kernel
 			panic(p)
 		}
 	}()

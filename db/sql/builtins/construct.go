@@ -287,13 +287,12 @@ func Coerce(e scalar.Expr, t *types.Type, kind types.CastKind) (scalar.Expr, err
 	return cast, nil
 }
 
-// strictFormat is like a nil format, but refuses the input that PostgreSQL refuses.
-var strictFormat = types.Format{Postgres: true, ExtraFloat: 1}
-
 // foldCast returns the result of an immutable cast of a constant. If only one dialect accepts the
 // value, it returns the cast itself, so that the session decides.
 func foldCast(cast *scalar.Cast, value types.Datum) (scalar.Expr, error) {
-	if d, err := types.Cast(value, cast.X.Type(), cast.Typ, &strictFormat, cast.Kind); err == nil {
+	// This is like a nil format, but refuses the input that PostgreSQL refuses.
+	strict := &types.Format{Postgres: true, ExtraFloat: 1}
+	if d, err := types.Cast(value, cast.X.Type(), cast.Typ, strict, cast.Kind); err == nil {
 		return &scalar.Const{Value: d, Typ: cast.Typ}, nil
 	}
 	if _, err := types.Cast(value, cast.X.Type(), cast.Typ, nil, cast.Kind); err != nil {
