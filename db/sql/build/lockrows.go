@@ -192,23 +192,19 @@ func (m *mutator) lockConflicting(set []*tree.Assignment) {
 	m.lockOld()
 }
 
-// joinDuplicates joins new rows with those of a table that have the same key. With row locks the
-// search waits for uncommitted rows, so even in a small table it must read only those keys.
+// joinDuplicates joins new rows with those of a table that have the same key. The search waits for
+// uncommitted rows at every isolation level, so even in a small table it must read only those keys.
 func (b *Builder) joinDuplicates(kind plan.JoinKind, rows, table memo.Rel, on memo.Conds) memo.Rel {
-	join := &memo.Join{Kind: kind, Left: rows, Right: table, On: on}
-	if b.cfg.RowLocks {
-		join.Hint = memo.PreferLookup
-	}
-	return b.f.Add(join)
+	return b.f.Add(&memo.Join{Kind: kind, Left: rows, Right: table, On: on, Hint: memo.PreferLookup})
 }
 
-// dropConflicting removes the new rows that conflict in an arbiter. With row locks it first waits for
-// the transactions that are changing the existing rows, and then matches their newest versions.
+// dropConflicting looks up the new rows in an arbiter, and removes those that conflict. With row locks it
+// first waits for the transactions that are changing the existing rows, and then matches their newest versions.
 func (m *mutator) dropConflicting(a arbiter) {
 	b, cols := m.b, m.rel.Props().Out
 	if !m.spec.RowLocks {
 		table := m.read(false)
-		m.rel = b.f.Join(plan.Anti, m.rel, table, m.matching(a))
+		m.rel = b.joinDuplicates(plan.Anti, m.rel, table, m.matching(a))
 		return
 	}
 	m.joinOld(false, func() memo.Conds { return recheck(m.lock, m.matching(a)) })

@@ -1,11 +1,13 @@
 package search
 
 import (
+	"strings"
 	"testing"
 
 	"simulacrum/db/sql/build/testcat"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/parser"
+	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 )
@@ -27,5 +29,32 @@ func TestUnfinishedIndexIsNoArbiter(t *testing.T) {
 	}
 	if _, err := Optimize(&Config{}, c, stmts[0].Tree); err == nil || sqlstate.CodeOf(err) != sqlstate.InvalidColumnReference {
 		t.Errorf("got %v, want 42P10", err)
+	}
+}
+
+// TestConflictSearchReadsOnlyItsKeys checks the plans for a tiny table. A scan would be cheaper, but
+// would wait for the writers of unrelated rows.
+func TestConflictSearchReadsOnlyItsKeys(t *testing.T) {
+	s := newSession()
+	if err := s.cat.Exec("CREATE TABLE t (k INT PRIMARY KEY, u INT UNIQUE, v INT)"); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.cat.ExecStatistics("t rows=2"); err != nil {
+		t.Fatal(err)
+	}
+	for _, sql := range []string{
+		"INSERT INTO t VALUES (0, 0, 0) ON CONFLICT (k) DO UPDATE SET v = t.v + 1",
+		"INSERT INTO t VALUES (0, 0, 0) ON CONFLICT (u) DO UPDATE SET v = t.v + 1",
+		"INSERT INTO t VALUES (0, 0, 0), (1, 1, 1) ON CONFLICT (k) DO NOTHING",
+		"INSERT INTO t VALUES (0, 0, 0) ON CONFLICT DO NOTHING",
+		"UPSERT INTO t VALUES (0, 0, 0)",
+	} {
+		_, p, err := s.plan(&s.cfg, sql)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := text(plan.Explain(p, plan.Detail{})); strings.Contains(got, "scan t") {
+			t.Errorf("%s scans the table:\n%s", sql, got)
+		}
 	}
 }
