@@ -135,7 +135,7 @@ func (x *Test) interceptTransports() {
 	}
 }
 
-// Send implements kvclient.Transport. It observes the attempt, and may inject a fault.
+// Send implements kvclient.Transport. It may inject a fault, and reports the outcome to the model.
 func (tr transport) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout time.Duration) (*kv.BatchResponse, error) {
 	x := tr.x
 	if x.trips.covers(ba) {
@@ -162,7 +162,11 @@ func (tr transport) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout 
 		x.excuse(replicationTime)
 		x.sim.Schedule(x.uniform(replicationTime), "reset connections", func() { x.reset(to) })
 	}
+	sent := x.sim.Now()
 	br, err := tr.Transport.Send(t, to, ba, timeout)
+	if err == nil && br.Err != nil && ba.LockTimeout > 0 {
+		x.noteInterruptedWait(period{sent, x.sim.Now()}, ba.LockTimeout, br.Err)
+	}
 	if err == nil && br.Err == nil {
 		x.watchCatalog(ba, br)
 		x.watchTimestamp(br.Txn, tr.clock)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"simulacrum/db/kv"
 	"simulacrum/sim"
 )
 
@@ -14,6 +15,8 @@ type call struct {
 	began sim.Time
 	// checkAt is when the model looks at the call again.
 	checkAt sim.Time
+	// timerRestartedAt is when its request was last sent again with a new timer for lock_timeout.
+	timerRestartedAt sim.Time
 }
 
 // sessionState is what the model knows about a session.
@@ -125,7 +128,8 @@ func successiveDeadlocks(states []*sessionState) int {
 	return 1
 }
 
-// deadline returns when the pending call of p must return unless something else happens, and why.
+// deadline returns when the pending call of p must return, and why. Later activity, faults and
+// restarted timers may postpone it.
 func (m *model) deadline(p *sessionState) (sim.Time, string) {
 	c, blockers := p.pending, m.blockers(p)
 	start := max(c.began, m.recoveredAt, m.clocksAgreeAt)
@@ -170,7 +174,8 @@ func (m *model) deadline(p *sessionState) (sim.Time, string) {
 	if c.timed {
 		limit(p.statementTimeout > 0, start.Add(p.statementTimeout), "its deadline has passed")
 		// As in PostgreSQL, the time-out applies to each lock and each holder.
-		limit(p.lockTimeout > 0, m.lastHandover(p, blockers, start).Add(p.lockTimeout), "its lock_timeout has passed")
+		timerStart := m.lastHandover(p, blockers, max(start, c.timerRestartedAt))
+		limit(p.lockTimeout > 0, timerStart.Add(p.lockTimeout), "its lock_timeout has passed")
 	}
 	return deadline, rule
 }
@@ -206,6 +211,24 @@ func (m *model) noteLeadership(now sim.Time, leaseholdersLead bool) {
 	}
 	if !leaseholdersLead && now <= m.leasesLedAt.Add(m.election) {
 		m.recoveredAt = max(m.recoveredAt, now.Add(pollInterval))
+	}
+}
+
+// noteInterruptedWait records that an attempt with a lock timeout has failed with err. The replica
+// keeps the timer, so it may start again when the gateway resends the request.
+func (m *model) noteInterruptedWait(attempt period, lockTimeout time.Duration, err *kv.Error) {
+	// A split, merge or lease transfer redirects the waiters, also if the database began it by itself.
+	// An immediate refusal is due to a stale cache, and interrupts no wait.
+	redirected := err.Refused() && attempt.to.Sub(attempt.from) > resolveTime
+	for _, p := range m.states {
+		// A resent request may carry only the remainder of its session's time-out.
+		mayBeSender := p.pending != nil && p.pending.began <= attempt.from && p.lockTimeout >= lockTimeout
+		// At a batch's deadline, the gateway does not know how long it has waited for the current lock. It
+		// deducts the elapsed time only from a time-out that might otherwise never expire.
+		resentInFull := err.Kind == kv.Timeout && p.lockTimeout == lockTimeout && 2*lockTimeout <= batchDeadlineFactor*m.request
+		if mayBeSender && (redirected || resentInFull) {
+			p.pending.timerRestartedAt = attempt.to
+		}
 	}
 }
 

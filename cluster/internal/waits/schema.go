@@ -190,7 +190,7 @@ func (x *Test) watchCatalog(ba *kv.BatchRequest, br *kv.BatchResponse) {
 }
 
 // watchTimestamp notes a transaction that is ahead of its gateway's clock beside a schema change. A
-// lease request pushes the change there, and whoever reads its writes then waits for the clocks.
+// lease request pushes the change there, and a reader of its writes then waits for the clocks.
 func (x *Test) watchTimestamp(txn *kv.Txn, clock *hlc.Clock) {
 	if txn == nil || x.changers == 0 {
 		return
