@@ -48,7 +48,7 @@ func (x *MVCC) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err erro
 }
 
 // checkMVCC empties the engine, and then lets a few transactions read, write, lock, roll
-// back, restart and end in any order. It compares each result, all versions and the statistics with a
+// back, fence, restart and end in any order. It compares each result, all versions and the statistics with a
 // model. draw returns a number below n.
 func checkMVCC(t env.Task, s *scratchStore, choices *swarm.Choices, draw func(n int, label string) int) (calls int, err error) {
 	var b storage.Batch
@@ -65,7 +65,7 @@ func checkMVCC(t env.Task, s *scratchStore, choices *swarm.Choices, draw func(n 
 	mix := drawMix(source("weights"), []action{
 		{6, m.txnWrite}, {2, m.plainWrite}, {4, m.replay}, {2, m.deleteRange}, {2, m.acquire}, {2, m.rollback}, {1, m.restart},
 		{2, m.move}, {5, m.resolve}, {2, m.resolveLate}, {1, m.collect}, {3, m.get}, {4, m.scan}, {2, m.refresh}, {2, m.query},
-		{2, func() { m.readFromFailingDisk(s.fs) }},
+		{2, func() { m.readFromFailingDisk(s.fs) }}, {1, m.abandonWrite}, {1, m.fence},
 	})
 	for n := 1 + draw(maxLogged, "calls"); calls < n && m.err == nil; calls++ {
 		mix[draw(len(mix), "action")]()
