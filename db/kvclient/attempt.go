@@ -11,8 +11,12 @@ import (
 )
 
 // attemptTimeout returns how long to wait for one replica's response before sending the batch again.
-// For most batches there is no limit other than their deadline.
+// Only some reads, and the requests that begin or end a transaction, have a limit below their deadline.
 func (o *op) attemptTimeout(toLeaseholder bool) time.Duration {
+	if ba := o.ba; ba.Patient && ba.Deadline == 0 && ba.Txn != nil && provesOrFences(ba) {
+		// A commit depends on these requests, so they are sent again as soon as the commit would be.
+		return min(o.r.set.timeout, time.Duration(knobTimeout.Default))
+	}
 	switch ba := o.ba; {
 	case o.safe && ba.ReadsOnly() && (ba.Txn == nil || o.near && !toLeaseholder):
 		return o.r.set.readAttempt

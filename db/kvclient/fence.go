@@ -46,9 +46,9 @@ func (l *pipeliner) fence(t env.Task, commit *kv.BatchRequest) *kv.BatchResponse
 	update := kv.LockUpdate{Txn: commit.Txn.TxnMeta, Status: kv.Pending}
 	update.Txn.WriteTS = hlc.Timestamp{} // the intents stay where they are
 	var br *kv.BatchResponse
-	err := resolveInBatches(update, slices.Clone(l.abandoned.list()), func(requests []kv.Request) *kv.BatchResponse {
+	err := resolveInBatches(update, slices.Clone(l.abandoned.list()), func(requests []kv.Request, maxKeys int64) *kv.BatchResponse {
 		ba := with(commit, requests)
-		ba.MaxKeys, ba.MaxBytes = resolvedPerBatch, 0
+		ba.MaxKeys, ba.MaxBytes = maxKeys, 0
 		br = l.next.Send(t, ba)
 		if br.Err != nil {
 			br.Err = l.failed(nil, requests, br.Err)
@@ -61,4 +61,11 @@ func (l *pipeliner) fence(t env.Task, commit *kv.BatchRequest) *kv.BatchResponse
 	}
 	l.abandoned.clear()
 	return nil
+}
+
+// provesOrFences reports whether a batch only queries or updates intents. Such a batch waits for no lock.
+func provesOrFences(ba *kv.BatchRequest) bool {
+	return !slices.ContainsFunc(ba.Requests, func(r kv.Request) bool {
+		return r.Method() != kv.QueryIntent && r.Method() != kv.ResolveIntent && r.Method() != kv.ResolveIntentRange
+	})
 }

@@ -61,9 +61,9 @@ func lockedSpans(requests []kv.Request) (spans []keys.Span) {
 func (c *coordinator) releaseIgnored(t env.Task, spans []keys.Span) {
 	u := kv.LockUpdate{Txn: c.txn.TxnMeta, Status: kv.Pending, IgnoredSeqs: c.txn.IgnoredSeqs}
 	u.Txn.WriteTS = hlc.Timestamp{} // the other intents stay where they are
-	_ = resolveInBatches(u, spans, func(requests []kv.Request) *kv.BatchResponse {
+	_ = resolveInBatches(u, spans, func(requests []kv.Request, maxKeys int64) *kv.BatchResponse {
 		c.s.p.Probe(rules.LocksReleasedAtSavepoint)
-		header := kv.Header{Gateway: c.s.gateway, MaxKeys: resolvedPerBatch, Deadline: maxReleaseWait}
+		header := kv.Header{Gateway: c.s.gateway, MaxKeys: maxKeys, Deadline: maxReleaseWait}
 		return c.s.below.Send(t, &kv.BatchRequest{Header: header, Requests: requests})
 	})
 }
@@ -71,14 +71,20 @@ func (c *coordinator) releaseIgnored(t env.Task, spans []keys.Span) {
 // resolvedPerBatch limits the size of a command that updates the locks of an open transaction.
 const resolvedPerBatch = 256
 
-// resolveInBatches applies u to all spans, and returns the first error of send. It may append to spans.
-func resolveInBatches(u kv.LockUpdate, spans []keys.Span, send func([]kv.Request) *kv.BatchResponse) *kv.Error {
+// resolveInBatches applies u to all spans, in batches that fit into a command. It may append to spans.
+func resolveInBatches(u kv.LockUpdate, spans []keys.Span, send func(requests []kv.Request, maxKeys int64) *kv.BatchResponse) *kv.Error {
+	limit := resolvedPerBatch
 	for len(spans) > 0 {
 		var requests []kv.Request
-		for _, u.Span = range spans[:min(len(spans), resolvedPerBatch)] {
+		for _, u.Span = range spans[:min(len(spans), limit)] {
 			requests = append(requests, kv.ResolveRequest(u, false))
 		}
-		br := send(requests)
+		br := send(requests, int64(limit))
+		if br.Err != nil && br.Err.Kind == kv.BadRequest && limit > 1 {
+			// The command was too large. It contains values, whose sizes the coordinator does not keep.
+			limit = max(limit/4, 1)
+			continue
+		}
 		if br.Err != nil {
 			return br.Err
 		}
