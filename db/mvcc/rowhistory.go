@@ -51,16 +51,22 @@ func decodeRowNotes(b []byte) (*rowNotes, []byte, error) {
 }
 
 // notesAtCommit returns the notes for the version that the record's intent becomes, or nil.
+// Locks and writes that were rolled back leave no note.
 func (r *Record) notesAtCommit(ignored []kv.SeqRange) *rowNotes {
 	in := r.Intent
 	keyUpdated := slices.ContainsFunc(r.Locks, func(h Held) bool {
-		return h.Strength == kv.LockForUpdate && h.Txn.Sequence < in.Txn.Sequence && !kv.SeqIgnored(ignored, h.Txn.Sequence)
+		return h.Strength == kv.LockForUpdate && in.keepsWriteAfter(h.Txn.Sequence, ignored) && !kv.SeqIgnored(ignored, h.Txn.Sequence)
 	})
 	ends := slices.DeleteFunc(slices.Clone(in.ends), func(e rowEnd) bool { return kv.SeqIgnored(ignored, e.sequence) })
 	if !keyUpdated && len(ends) == 0 {
 		return nil
 	}
 	return &rowNotes{keyUpdated, ends}
+}
+
+// keepsWriteAfter reports whether the intent has a write after seq that was not rolled back.
+func (in *Intent) keepsWriteAfter(seq int32, ignored []kv.SeqRange) bool {
+	return slices.ContainsFunc(in.past(ignored, Value{}), func(p Past) bool { return p.Sequence > seq })
 }
 
 // EndRow is Delete that also records that the key's row is gone, or has moved to movedTo.

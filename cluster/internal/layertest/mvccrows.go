@@ -2,6 +2,7 @@ package layertest
 
 import (
 	"errors"
+	"math"
 	"reflect"
 	"slices"
 
@@ -36,9 +37,9 @@ func (k *modelKey) addVersion(v mvcc.Value, notes rowNotes) {
 	k.versions = slices.Insert(k.versions, 0, v)
 }
 
-// notesAtCommit returns the notes of the version that the intent becomes.
+// notesAtCommit returns the notes of the version that the intent becomes, without the ignored requests.
 func (k *modelKey) notesAtCommit(ignored []kv.SeqRange) (notes rowNotes) {
-	lastWrite := k.intent.writes[len(k.intent.writes)-1]
+	lastWrite, _ := k.intent.last(math.MaxInt32, ignored)
 	notes.keyUpdated = slices.ContainsFunc(k.locks, func(l modelLock) bool {
 		return l.strength == kv.LockForUpdate && l.seq < lastWrite.seq && !kv.SeqIgnored(ignored, l.seq)
 	})
