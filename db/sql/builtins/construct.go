@@ -287,9 +287,12 @@ func Coerce(e scalar.Expr, t *types.Type, kind types.CastKind) (scalar.Expr, err
 	return cast, nil
 }
 
-// foldCast returns the result of an immutable cast of a constant. If only one dialect accepts the
+// foldCast returns the result of an immutable cast of a constant. If the dialects may disagree on the
 // value, it returns the cast itself, so that the session decides.
 func foldCast(cast *scalar.Cast, value types.Datum) (scalar.Expr, error) {
+	if elem := cast.Typ.Elem; elem != nil && elem.OID == types.OIDRegType {
+		return cast, nil // "json" names another type in each dialect
+	}
 	// This is like a nil format, but refuses the input that PostgreSQL refuses.
 	strict := &types.Format{Postgres: true, ExtraFloat: 1}
 	if d, err := types.Cast(value, cast.X.Type(), cast.Typ, strict, cast.Kind); err == nil {

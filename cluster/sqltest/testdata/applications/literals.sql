@@ -9,3 +9,8 @@ SELECT '{urn:uuid:00000000-0000-0000-0000-000000000001}'::uuid[]
 CREATE TABLE hosts (address inet)
 INSERT INTO hosts VALUES (' 10.0.0.1')
   => error 22P02
+-- The dialects give the name json to different types.
+SELECT '{json}'::text::regtype[]::oid[] AS types
+  => types: {114}
+SET dialect = cockroachdb; SELECT '{json}'::text::regtype[]::oid[] AS types
+  != types: {3802}
