@@ -7,6 +7,7 @@
 //	moves.go                 what happens meanwhile: a conflict, a split, a lost message, a crash
 //	lag.go, interrupt.go     moves of several steps: a lagging follower, one range operation within another
 //	backlog.go, stores.go    several range changes that reach a node at once; stalled disks and graceful stops
+//	overtake.go              a write that passes the command of a range operation
 //	late.go                  late copies of requests, and timestamps ahead of the clock
 //	solo.go                  rounds without contention, in which all copies arrive at one step
 //	model.go                 replays each attempt on the versions that the Raft logs have committed

@@ -1,6 +1,7 @@
 package adversary
 
 import (
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -64,3 +65,11 @@ func (x *Test) ShutDown(t env.Task) {
 	x.earlierBatches = int(time.Hour / maxTimePerBatch) // for mayStall
 	x.shutDown(t, target{node: 1})
 }
+
+// Overtake makes that move with an operation on the range of the test's first key.
+func (x *Test) Overtake(t env.Task, name string) {
+	x.overtake(t, x.Leaseholder().RangeID(), x.operation(name))
+}
+
+// Reseed changes all further draws.
+func (x *Test) Reseed(seed uint64) { x.rng = rand.New(rand.NewPCG(seed, 0)) }

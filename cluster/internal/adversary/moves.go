@@ -60,6 +60,9 @@ func (x *Test) allMoves() (all []weighted[move]) {
 			x.lagBehindOwn(t, x.splittableRange(t, at), x.drawOperation(laggingOperations))
 		}))
 		add(8, "build a backlog", oneAtATime((*Test).buildBacklog))
+		add(6, "overtake an operation", func(x *Test, t env.Task, at target) {
+			x.overtake(t, at.rangeID, x.drawOperation(secondOperations))
+		})
 		add(3, "drain", (*Test).shutDown) // stored runs pin this name
 		add(3, "cut links", (*Test).cut)
 		add(2, "transfer leadership", (*Test).transferLeadership)

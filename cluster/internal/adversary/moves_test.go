@@ -115,24 +115,27 @@ func TestFollowerGetsTheLeaseOfTheNextRange(t *testing.T) {
 	})
 }
 
+// A few moves use up the keys at which ranges can split, so the test starts again on a new cluster.
 func TestBacklogIsAppliedInOneEvent(t *testing.T) {
-	onIdleCluster(t, func(task env.Task, x *adversary.Test) {
-		s, together := x.Cluster.Sim(), false
-		var changedIn uint64
-		s.OnProbe(func(_ *sim.Proc, name env.Probe, _ int64) {
-			if strings.HasPrefix(string(name), "replica: change of replicas applied") || strings.HasPrefix(string(name), "replica: split applied") {
-				together = together || changedIn == s.Events()
-				changedIn = s.Events()
-			}
-		})
-		for i := 0; i < 50 && !together; i++ {
+	together := false
+	for seed := uint64(0); seed < 50 && !together; seed++ {
+		onIdleCluster(t, func(task env.Task, x *adversary.Test) {
+			s := x.Cluster.Sim()
+			var changedIn uint64
+			s.OnProbe(func(_ *sim.Proc, name env.Probe, _ int64) {
+				if strings.HasPrefix(string(name), "replica: change of replicas applied") || strings.HasPrefix(string(name), "replica: split applied") {
+					together = together || changedIn == s.Events()
+					changedIn = s.Events()
+				}
+			})
+			x.Reseed(seed)
 			x.BuildBacklog(task)
 			_ = task.Sleep(3 * time.Second)
-		}
-		if !together {
-			t.Error("no node has applied two changes of a range together")
-		}
-	})
+		})
+	}
+	if !together {
+		t.Error("no node has applied two changes of a range together")
+	}
 }
 
 func TestShutDownRestartsOneNode(t *testing.T) {
@@ -148,6 +151,22 @@ func TestShutDownRestartsOneNode(t *testing.T) {
 		}
 		if len(deaths) != 1 {
 			t.Errorf("exits: %q, want one", deaths)
+		}
+	})
+}
+
+func TestOvertakenChangeIsRejected(t *testing.T) {
+	onIdleCluster(t, func(task env.Task, x *adversary.Test) {
+		rejected := false
+		x.Cluster.Sim().OnProbe(func(_ *sim.Proc, name env.Probe, _ int64) {
+			rejected = rejected || name == "replica: command rejected, copy or overtaken"
+		})
+		for i := 0; i < 10 && !rejected; i++ {
+			x.Overtake(task, "replica change")
+			_ = task.Sleep(5 * time.Second)
+		}
+		if !rejected {
+			t.Error("no command was rejected")
 		}
 	})
 }
