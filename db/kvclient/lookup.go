@@ -184,6 +184,7 @@ func (o *op) scanMeta(s keys.Span, wait kv.WaitPolicy, visit func([]kv.KeyValue)
 // left side (internal/tools/mutants/bugs/lost-by-its-neighbours.patch). If the intent is gone, the replicas
 // of the next range may have the descriptor (scenario half-an-index).
 func (o *op) readMeta(s keys.Span) *kv.Error {
+	var earlier []*kv.RangeDescriptor
 	r := o.r
 	return o.scanMeta(s, kv.WaitCommitted, func(rows []kv.KeyValue) bool {
 		for i, row := range rows {
@@ -192,9 +193,13 @@ func (o *op) readMeta(s keys.Span) *kv.Error {
 				r.p.Log("descriptor at %s: %v", row.Key, err)
 				continue
 			}
-			// Later records can also claim the key, if they are outdated. They are older than the first,
-			// and the range may have left their replicas.
-			if !r.insert(d) && o.wants(d) && o.behind == nil {
+			// An outdated record can also claim the keys of earlier ones, which may have left its replicas.
+			// The cache would accept it if it has refused those.
+			if isSuperseded(d, earlier) {
+				continue
+			}
+			earlier = append(earlier, d)
+			if !r.insert(d) && o.wants(d) {
 				r.p.Probe(ProbeBehind)
 				o.behind = &entry{desc: r.cache.gap(d, o.span, o.below)}
 			}
@@ -208,6 +213,11 @@ func (o *op) readMeta(s keys.Span) *kv.Error {
 		}
 		return len(rows) > 0
 	})
+}
+
+// isSuperseded reports whether d overlaps a newer descriptor among others.
+func isSuperseded(d *kv.RangeDescriptor, others []*kv.RangeDescriptor) bool {
+	return slices.ContainsFunc(others, func(o *kv.RangeDescriptor) bool { return o.Generation > d.Generation && o.Span().Overlaps(d.Span()) })
 }
 
 // provisional is the wanted range by an entry in a part of the index that nobody has resolved yet;

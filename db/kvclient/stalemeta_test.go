@@ -65,3 +65,23 @@ func TestLookupByIntentAfterNeighborMoved(t *testing.T) {
 	}
 	wantProbes(t, f.s, rules.RangeFoundByIntent)
 }
+
+// Two outdated meta2 records claim the key n. The cache refuses the newer one, which overlaps a cached
+// range. It has room for the older one, whose nodes know nothing of the key.
+func TestSupersededRecordIsNotCached(t *testing.T) {
+	f := newFakeCluster(t, 1)
+	f.split(keys.Key("b"), 2)
+	f.split(keys.Key("z"), 3)
+	middle, last := keys.Meta2Key(keys.Key("z")), keys.Meta2Key(keys.Max)
+	beforeSplit := f.data[string(middle)]
+	f.split(keys.Key("m"), 4)
+	f.data[string(middle)] = beforeSplit
+	f.data[string(last)] = kv.KeyValue{Key: last, Value: descriptor(9, keys.Key("m"), keys.Max, 1, 4, 5, 6).Encode(nil)}
+	f.router.insert(f.find(keys.Key("b")).desc)
+
+	ba := getBatch("n")
+	ba.Deadline = time.Second
+	if br, _ := f.do(ba); br.Err != nil {
+		t.Fatalf("the range was not found: %v", br.Err)
+	}
+}
