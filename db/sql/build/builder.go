@@ -107,6 +107,8 @@ type Builder struct {
 	// uniqueChecks counts the checks of unique constraints, which come first.
 	uniqueChecks int
 	mutates      bool // the statement or one of its CTEs writes rows
+	// inSubstatement is set while a mutation in WITH or FROM is built.
+	inSubstatement bool
 	// nonlinear names the enclosing constructs that must not contain a recursive reference.
 	nonlinear []string
 	written   []catalog.ID // the tables of the mutations that are built so far

@@ -278,58 +278,6 @@ func (m *mutator) halfKey(f *catalog.ForeignKey) func(row []types.Datum) error {
 	}
 }
 
-// isUnique checks that no other row has the same values as a new one.
-func (m *mutator) isUnique(u *catalog.Unique) {
-	b := m.b
-	var key []catalog.ColumnID
-	primary := m.t.Primary()
-	for _, c := range slices.Concat(primary.Named(), primary.Columns[:primary.Implicit]) {
-		key = append(key, c.Column)
-	}
-	more := m.predicateColumns(u.Predicate)
-	s, cols := m.kept(slices.Concat(u.Columns, key, more), false)
-	table, ids := b.tableFor(m.t, slices.Concat(u.Columns, key, more))
-	n := len(u.Columns)
-	rows := b.f.Select(b.f.Add(s), b.f.Conds(append(b.notNull(cols[:n]), m.belongs(u.Predicate, more, cols[n+len(key):])...)...))
-	on := append(b.equal(cols[:n], ids[:n]), m.belongs(u.Predicate, more, ids[n+len(key):])...)
-	var other []scalar.Expr
-	for i := n; i < n+len(key); i++ {
-		other = append(other, b.operator(0, "<>", b.m.Var(cols[i]), b.m.Var(ids[i])))
-	}
-	if len(other) == 1 {
-		on = append(on, other[0])
-	} else {
-		on = append(on, &scalar.Or{Args: other})
-	}
-	name, tname, list := u.Name, m.t.Name, names(m.t, u.Columns)
-	t := m.t
-	b.uniqueChecks++ // they precede the checks of foreign keys, as the errors of unique indexes do
-	b.checks = slices.Insert(b.checks, b.uniqueChecks-1, Check{
-		Rel: b.f.Project(b.joinDuplicates(plan.Semi, rows, table, b.f.Conds(on...)), memo.SetOf(cols[:n]...), nil), Cols: cols[:n], Name: name, Title: "unique-check: " + tname + "(" + list + ")",
-		Err: func(row []types.Datum) error {
-			e := sqlstate.New(sqlstate.UniqueViolation, "duplicate key value violates unique constraint %q", name).WithDetail("Key (%s)=(%s) already exists.", list, show(row)).
-				Showing(t.KeyDetail(u.Columns, ""))
-			e.Table, e.Constraint = tname, name
-			return e
-		},
-	})
-	b.guardCheck(b.uniqueChecks-1, plan.UniqueCheck, rows)
-}
-
-// deferrableUniques adds the checks of the deferrable UNIQUE and PRIMARY KEY constraints.
-func (m *mutator) deferrableUniques() {
-	for i := range m.t.Indexes {
-		x := &m.t.Indexes[i]
-		if x.Deferrable == nil || x.State < catalog.WriteOnly {
-			continue
-		}
-		if cols := arbiterOf(x).cols; m.changes(cols) {
-			m.isUnique(&catalog.Unique{Name: x.Name, Columns: cols})
-			m.b.checks[m.b.uniqueChecks-1].Deferrable = &plan.DeferrableKey{Table: m.t.ID, Constraint: x.Deferrable.ID, Deferred: x.Deferrable.Deferred}
-		}
-	}
-}
-
 // keepChildren adds the check or the cascade for the rows of child that refer to changed or deleted rows.
 func (m *mutator) keepChildren(child *catalog.Table, f *catalog.ForeignKey) {
 	action := f.OnUpdate

@@ -412,7 +412,7 @@ func (b *Builder) statementRef(e *tree.StatementRef) *query {
 		return b.query(s, nil)
 	case *tree.Insert, *tree.Update, *tree.Delete:
 		c := &cte{name: "mutation", id: b.m.NewBuffer()}
-		c.q = b.mutation(s, nil)
+		c.q = b.substatement(s)
 		if b.err != nil {
 			return b.nothing()
 		}

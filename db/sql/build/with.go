@@ -47,7 +47,7 @@ func (b *Builder) beginWith(w *tree.With, outer *scope) int {
 			if outer != nil || b.depth > 1 {
 				b.failf(e.Position(), sqlstate.FeatureNotSupported, "WITH clause containing a data-modifying statement must be at the top level")
 			}
-			c.q = b.mutation(s, nil)
+			c.q = b.substatement(s)
 			c.writes = true
 		default:
 			b.failf(e.Position(), sqlstate.FeatureNotSupported, "%T is not supported in WITH", s)
@@ -60,6 +60,13 @@ func (b *Builder) beginWith(w *tree.With, outer *scope) int {
 		b.ctes = append(b.ctes, c)
 	}
 	return before
+}
+
+// substatement builds a mutation in WITH or FROM, which other mutations may follow.
+func (b *Builder) substatement(s tree.Statement) *query {
+	defer func(outer bool) { b.inSubstatement = outer }(b.inSubstatement)
+	b.inSubstatement = true
+	return b.mutation(s, nil)
 }
 
 // renamed applies the column names of WITH x (a, b) AS.

@@ -39,3 +39,15 @@ CREATE TRIGGER bumps AFTER INSERT ON parent FOR EACH ROW EXECUTE FUNCTION bump_a
 WITH a AS (UPDATE child SET n = n + 1 WHERE id = 2 RETURNING id) INSERT INTO parent SELECT id + 1 FROM a
 SELECT id, n FROM child WHERE n >= 0
   => id|n: 2|212
+-- A row is no duplicate of itself after a cascade or an upsert has changed its primary key.
+CREATE TABLE tree (id int UNIQUE, up int REFERENCES tree (id) ON UPDATE CASCADE, v int UNIQUE DEFERRABLE, PRIMARY KEY (id, up))
+INSERT INTO tree VALUES (1, 1, 1), (5, 5, 5)
+UPDATE tree SET id = 2, v = 2 WHERE id = 1
+UPDATE tree SET id = 3, v = 5 WHERE id = 2
+  => error 23505
+CREATE TABLE moved (k int PRIMARY KEY, v int UNIQUE DEFERRABLE)
+INSERT INTO moved VALUES (9, 9)
+WITH a AS (INSERT INTO moved VALUES (1, 1) RETURNING k) INSERT INTO moved SELECT k, 0 FROM a ON CONFLICT (k) DO UPDATE SET k = 2 RETURNING *
+  != k|v: 2|1
+WITH a AS (INSERT INTO moved VALUES (3, 9) RETURNING k) INSERT INTO moved SELECT k, 0 FROM a ON CONFLICT (k) DO UPDATE SET k = 4 RETURNING *
+  != error 23505
