@@ -82,7 +82,7 @@ type divider struct {
 	err    error
 }
 
-// node distributes the largest parts that it can: what a node does with its share of a scan goes with the scan.
+// node returns n with its largest distributable parts on the nodes that have their rows.
 func (d *divider) node(n plan.Node) plan.Node {
 	if d.err != nil {
 		return n
@@ -104,14 +104,6 @@ func (d *divider) node(n plan.Node) plan.Node {
 		return n
 	case *plan.Recursive, *plan.Mutate:
 		return n
-	case *plan.IndexJoin:
-		// Its input may lack the columns of the order, so the input is not distributed alone.
-		if scan := d.drive(n); scan != nil {
-			out = d.gather(n, scan)
-		}
-		if in := n.Input.Base(); out == nil && len(in.Kept()) < len(in.Ordering) {
-			return n
-		}
 	default:
 		if scan := d.drive(n); scan != nil {
 			out = d.gather(n, scan)
@@ -119,6 +111,9 @@ func (d *divider) node(n plan.Node) plan.Node {
 	}
 	if out != nil {
 		return out
+	}
+	if needsHiddenOrder(n) {
+		return n
 	}
 	in := n.Inputs()
 	changed := false
@@ -131,6 +126,20 @@ func (d *divider) node(n plan.Node) plan.Node {
 		return n
 	}
 	return plan.WithInputs(n, kids)
+}
+
+// needsHiddenOrder reports whether n passes on an order by columns that its input lacks. Streams of
+// that input could not be merged, so it must not be distributed without n.
+func needsHiddenOrder(n plan.Node) bool {
+	switch n := n.(type) {
+	case *plan.IndexJoin:
+		in := n.Input.Base()
+		return len(in.Kept()) < len(in.Ordering)
+	case *plan.Project: // it may compute the columns of an expression index
+		in := n.Input.Base()
+		return len(in.Kept()) < min(len(in.Ordering), len(n.B.Kept()))
+	}
+	return false
 }
 
 // drive is the scan of which each node may read a share, if it does all of n with it: the rows of n are then those of all nodes together. It is

@@ -71,3 +71,23 @@ func TestPreparedWriteFollowsNewIndex(t *testing.T) {
 		t.Errorf("the index has %d entries, want 2", len(r.Rows))
 	}
 }
+
+// The order comes from an expression index, whose column only a projection computes. Only the gateway
+// evaluates least, and streams from below that projection could not be merged.
+func TestOrderOfExpressionIndexSurvivesDistribution(t *testing.T) {
+	db := New()
+	db.Distribute = true
+	mustExec(t, db, `CREATE TABLE t (k INT PRIMARY KEY, s VARCHAR);
+		CREATE INDEX i ON t (least('z'::TEXT, s));
+		INSERT INTO t SELECT i, chr(110 - i) FROM generate_series(1, 12) AS g (i)`)
+	for _, list := range []string{"least('z'::TEXT, s)", "s", "s, k + 1"} {
+		sql := "SELECT " + list + " FROM t@i ORDER BY least('z'::TEXT, s)"
+		got := ""
+		for _, row := range mustExec(t, db, sql).Rows {
+			got += fmt.Sprint(row[0])
+		}
+		if want := "bcdefghijklm"; got != want {
+			t.Errorf("%s: got %s, want %s", sql, got, want)
+		}
+	}
+}
