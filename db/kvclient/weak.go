@@ -2,6 +2,7 @@ package kvclient
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"simulacrum/db/hlc"
@@ -122,13 +123,16 @@ func (l *weakSender) forward(t env.Task, part *kv.BatchRequest, txn *kv.Txn) *kv
 	return &br
 }
 
-// sendRequests sends requests other than EndTxn under the header of ba.
+// sendRequests sends requests other than EndTxn under the header of ba. If they run at the present, it
+// repeats them above any newer version that they meet.
 func (l *weakSender) sendRequests(t env.Task, ba *kv.BatchRequest, requests []kv.Request) *kv.BatchResponse {
 	for {
 		part := with(ba, requests)
-		if l.latest && part.Locks() {
+		atPresent := l.latest && part.Locks()
+		if atPresent {
 			setSnapshot(part.Txn, ba.Txn.WriteTS.Forward(l.c.s.clock.Now()))
-			part.CanForwardReadTS = true
+			// A late copy of a DeleteRange that moved up by itself would delete the keys written since.
+			part.CanForwardReadTS = !slices.ContainsFunc(requests, func(r kv.Request) bool { return r.Method() == kv.DeleteRange })
 		}
 		if part.Locks() && !l.hasRecord {
 			if br := l.createRecord(t, part, ba.Txn); br != nil {
@@ -137,7 +141,7 @@ func (l *weakSender) sendRequests(t env.Task, ba *kv.BatchRequest, requests []kv
 			continue
 		}
 		br := l.forward(t, part, ba.Txn)
-		if br.Err == nil || br.Err.Kind != kv.WriteTooOld || !part.CanForwardReadTS {
+		if br.Err == nil || br.Err.Kind != kv.WriteTooOld || !atPresent {
 			return br
 		}
 		ba.Txn.WriteTS = ba.Txn.WriteTS.Forward(retryAt(br.Err))
