@@ -41,8 +41,9 @@ func (x *RaftLog) readFromFailingDisk(t env.Task) {
 // checkReload checks that a second copy of the log has the right bounds, unless it reports the injected error.
 func (x *RaftLog) checkReload() {
 	loaded, err := replica.OpenStandaloneLog(exitingProcess{x.env}, x.engine, 1, 0)
-	defer loaded.Close()
-	if !errors.Is(err, errInjected) && x.succeeded(err) {
-		x.checkBounds(loaded)
+	if errors.Is(err, errInjected) || !x.succeeded(err) {
+		return
 	}
+	defer loaded.Close()
+	x.checkBounds(loaded)
 }
