@@ -315,7 +315,12 @@ func (m *mutator) keepChildren(child *catalog.Table, f *catalog.ForeignKey) {
 
 // cascadesToItself reports whether the statement may change keys that rows of the same table follow through f.
 func (m *mutator) cascadesToItself(f *catalog.ForeignKey) bool {
-	return f.RefTable == m.t.ID && m.spec.Op != plan.InsertOp && f.OnUpdate != catalog.NoAction && f.OnUpdate != catalog.Restrict && m.changes(f.RefColumns)
+	return f.RefTable == m.t.ID && m.spec.Op != plan.InsertOp && followsUpdates(*f) && m.changes(f.RefColumns)
+}
+
+// followsUpdates reports whether an update of the referenced key changes the referencing rows.
+func followsUpdates(f catalog.ForeignKey) bool {
+	return f.OnUpdate != catalog.NoAction && f.OnUpdate != catalog.Restrict
 }
 
 // changedKeys returns the old keys that the statement has changed or deleted.

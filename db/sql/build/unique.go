@@ -31,10 +31,15 @@ func (m *mutator) isUnique(u *catalog.Unique) {
 		on = append(on, b.keysDiffer(own, ids[n:keyEnd]))
 		return b.joinDuplicates(kind, left, table, b.f.Conds(on...)), ids[n:keyEnd]
 	}
+	// One row for each value keeps the joins linear when many rows collide.
+	onePerValue := func(in memo.Rel) memo.Rel {
+		return b.f.Add(&memo.DistinctOn{Input: in, Keys: memo.SetOf(cols[:n]...)})
+	}
 	suspects, own := rows, cols[n:keyEnd]
 	if m.mayBeRewritten() {
 		// The other row may be the new one under a later primary key, so it needs a duplicate of its own.
-		suspects, own = joinOthers(plan.Inner, rows, own)
+		suspects, own = joinOthers(plan.Inner, onePerValue(rows), own)
+		suspects = onePerValue(suspects)
 	}
 	duplicates, _ := joinOthers(plan.Semi, suspects, own)
 	name, tname, list := u.Name, m.t.Name, names(m.t, u.Columns)
@@ -65,8 +70,10 @@ func (b *Builder) keysDiffer(left, right []scalar.Col) scalar.Expr {
 }
 
 // mayBeRewritten reports whether a later mutation or a cascade may change the new rows before they are checked.
+// A cascade can return through other tables, so every foreign key with an action counts.
 func (m *mutator) mayBeRewritten() bool {
-	return m.b.inSubstatement || slices.ContainsFunc(m.t.ForeignKeys, func(f catalog.ForeignKey) bool { return m.cascadesToItself(&f) })
+	mayCascade := m.spec.Op != plan.InsertOp || len(m.b.cascades) > 0
+	return m.b.inSubstatement || mayCascade && slices.ContainsFunc(m.t.ForeignKeys, followsUpdates)
 }
 
 // deferrableUniques adds the checks of the deferrable UNIQUE and PRIMARY KEY constraints.

@@ -51,3 +51,14 @@ WITH a AS (INSERT INTO moved VALUES (1, 1) RETURNING k) INSERT INTO moved SELECT
   != k|v: 2|1
 WITH a AS (INSERT INTO moved VALUES (3, 9) RETURNING k) INSERT INTO moved SELECT k, 0 FROM a ON CONFLICT (k) DO UPDATE SET k = 4 RETURNING *
   != error 23505
+-- The cascade may return through another table.
+CREATE TABLE ring (id int UNIQUE, up int, v int UNIQUE DEFERRABLE, PRIMARY KEY (id, up))
+CREATE TABLE link (id int PRIMARY KEY REFERENCES ring (id) ON UPDATE CASCADE)
+INSERT INTO ring VALUES (1, 1, 1), (5, 5, 5)
+INSERT INTO link VALUES (1), (5)
+ALTER TABLE ring ADD FOREIGN KEY (up) REFERENCES link ON UPDATE CASCADE
+UPDATE ring SET id = 2, v = 2 WHERE id = 1
+UPDATE ring SET id = id + 10, v = 7
+  => error 23505
+SELECT * FROM ring ORDER BY id
+  => id|up|v: 2|2|2; 5|5|5
