@@ -250,8 +250,11 @@ func (s *Session) Set(name string, text *string, local bool) error {
 }
 
 // parse validates a value, applies it and returns the form to store. It warns of a value that may
-// not do what the client expects.
+// not do what the client expects. In the PostgreSQL dialect, the time zone LOCAL is the session's default.
 func (s *Session) parse(v *variable, text string) (value, error) {
+	if v.name == "timezone" && s.Eval.Postgres && strings.EqualFold(text, "local") {
+		text = s.defaultOf(v).input
+	}
 	next := value{input: text, shown: text, isSet: true}
 	if v.apply != nil {
 		var err error

@@ -61,3 +61,20 @@ func TestPartialDefaultIgnoresEarlierDefault(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestLocalTimeZone(t *testing.T) {
+	for _, tc := range []struct{ dialect, want string }{{"postgresql", "Asia/Tokyo"}, {"cockroachdb", "UTC"}} {
+		s := New(Identity{}, func(n *sqlstate.Error) { t.Error(n) })
+		if err := s.SetDefaults([][2]string{{"dialect", tc.dialect}, {"timezone", "Asia/Tokyo"}}); err != nil {
+			t.Fatal(err)
+		}
+		for _, zone := range []string{"Europe/Berlin", "LOCAL"} {
+			if err := s.Set("timezone", &zone, false); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got, _ := s.Get("timezone"); got != tc.want {
+			t.Errorf("%s: got the time zone %s, want %s", tc.dialect, got, tc.want)
+		}
+	}
+}
