@@ -53,8 +53,8 @@ func (e *Statement) IsVolatileDefault(t *catalog.Table, text string) bool {
 	return sqltext.Calls(text, volatile...) || slices.ContainsFunc(e.RoutinesCalled(t, text), func(r *catalog.Routine) bool { return r.Volatility == scalar.Volatile })
 }
 
-// BindRoutines qualifies the calls in a table's stored texts, and checks that those whose results
-// are stored or indexed are immutable. A backfill calls it first, so that it runs no other function.
+// BindRoutines qualifies the calls in a table's stored texts. The functions must be in the table's database,
+// and immutable if their results are stored or indexed. A backfill calls it first, so that it runs no other function.
 func (e *Statement) BindRoutines(t *catalog.Table) error {
 	if len(e.Catalog.Snapshot.Overloads) == 0 || t.Dropped {
 		return nil
@@ -63,6 +63,9 @@ func (e *Statement) BindRoutines(t *catalog.Table) error {
 		*s.Text = sqltext.QualifyRoutines(e.Catalog, *s.Text)
 	}
 	for _, use := range e.ExpressionUses(t) {
+		if err := e.checkCallsInDatabase(t, use); err != nil {
+			return err
+		}
 		for _, r := range e.RoutinesCalled(t, use.Text) {
 			if use.Immutable && !isImmutable(e.Catalog, r) {
 				return sqlstate.New(sqlstate.InvalidObjectDefinition, "functions in %s must be marked IMMUTABLE", use.Description)
@@ -70,6 +73,26 @@ func (e *Statement) BindRoutines(t *catalog.Table) error {
 		}
 	}
 	return nil
+}
+
+// checkCallsInDatabase fails if an expression calls a function that the session's database has and the
+// table's lacks. Later statements look only in the table's database, so every write would fail.
+func (e *Statement) checkCallsInDatabase(t *catalog.Table, use ExpressionUse) (err error) {
+	database := e.Catalog.DatabaseOf(t)
+	if database == e.Session.Database {
+		return nil
+	}
+	sqltext.RewriteCalls(use.Text, func(name []string) []string {
+		existsIn := func(database string) bool {
+			return len(e.Catalog.RoutinesNamed(tree.TableName{Catalog: database, Schema: name[0], Table: name[1]})) > 0
+		}
+		if len(name) == 2 && existsIn(e.Session.Database) && !existsIn(database) {
+			err = sqlstate.New(sqlstate.FeatureNotSupported, "%s cannot call function %s of another database", use.Description, name[1]).
+				WithHint("Create the function in database %q.", database)
+		}
+		return name
+	})
+	return err
 }
 
 // ExpressionUse is a part of a table that has a stored expression.
