@@ -53,6 +53,8 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	wantMismatches(t, ref, recordScript(t, "CREATE VIEW w AS SELECT ROW(k, v) AS r FROM t"), 0)
 	wantMismatches(t, ref, recordScript(t, splitThatDeletes, "TABLE t"), 0)
 	wantMismatches(t, ref, recordScript(t, "SELECT format_type(2283, 2)"), 0)
+	wantMismatches(t, ref, recordScript(t, "SET timezone = 'local'"), 0)
+	wantMismatches(t, ref, recordScript(t, `CREATE DATABASE "$_e1"`, `CREATE TABLE "$_e1".u ()`), 0)
 	wantMismatches(t, ref, recordScript(t, "SELECT substring(v, p, e) FROM (VALUES (NULL, '%', 'ab'), ('a', '%', '#')) AS args (v, p, e)"), 0)
 	wantMismatches(t, ref, recordScript(t, "CREATE TABLE u (k int4, g int4 GENERATED ALWAYS AS (k) STORED)", "INSERT INTO u VALUES (1)",
 		"CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'",
@@ -84,6 +86,18 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	wantMismatches(t, ref, recordScript(t, "SELECT pg_advisory_lock(1), nextval('missing')", "SELECT pg_advisory_unlock(1)"), 0)
 	// Only the database has digest without its extension, and so only it creates the object.
 	wantMismatches(t, ref, recordScript(t, "SELECT lo_create(7), digest('a', 'md5')", "SELECT lo_get(7)"), 0)
+}
+
+func TestListedDomainDefaults(t *testing.T) {
+	ref := startPostgres(t)
+	wantMismatches(t, ref, recordScript(t, "CREATE DOMAIN d AS varchar(1) DEFAULT 'ab'", "CREATE TABLE u (v d)"), 0)
+
+	e := recordScript(t, "CREATE DOMAIN d AS int4 DEFAULT 3", "CREATE TABLE u (v d)", "CREATE VIEW level_1 AS TABLE u",
+		"CREATE TABLE twin_1 (LIKE level_1)", "INSERT INTO u VALUES (DEFAULT) RETURNING v", "INSERT INTO twin_1 VALUES (DEFAULT) RETURNING v")
+	wantMismatches(t, ref, e, 0)
+	// Only the copy may lack the default.
+	e.Steps[len(e.Steps)-2].Got.Rows[0][0] = nil
+	wantMismatches(t, ref, e, 1)
 }
 
 func TestUnspecifiedResultsAreListed(t *testing.T) {
