@@ -391,6 +391,8 @@ func (g *Generator) indexScan() relation {
 	switch {
 	case hasRows && hasIndexes && g.chance(10):
 		return g.filtered(in, g.keysCondition(in))
+	case hasRows && hasIndexes && g.chance(15):
+		return g.filtered(in, g.boundaryCondition(in))
 	case hasRows && g.chance(20):
 		return g.filtered(in, g.rowCondition(in, pick(g, in.rows())))
 	case hasIndexes && g.chance(85):
