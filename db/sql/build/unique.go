@@ -70,7 +70,7 @@ func (b *Builder) keysDiffer(left, right []scalar.Col) scalar.Expr {
 }
 
 // mayBeRewritten reports whether a later mutation or a cascade may change the new rows before they are checked.
-// A cascade can return through other tables, so every foreign key with an action counts.
+// A cascade can return through other tables, so every foreign key that follows updates counts.
 func (m *mutator) mayBeRewritten() bool {
 	mayCascade := m.spec.Op != plan.InsertOp || len(m.b.cascades) > 0
 	return m.b.inSubstatement || mayCascade && slices.ContainsFunc(m.t.ForeignKeys, followsUpdates)

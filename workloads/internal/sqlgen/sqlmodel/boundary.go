@@ -13,7 +13,7 @@ func (g *Generator) boundaryCondition(in relation) expr {
 			if v := k.eval(); !v.isNull() {
 				return v
 			}
-			return g.value(k.typ, 20) // most comparisons with NULL select nothing
+			return g.value(k.typ, 20) // usually another value, since few comparisons with NULL select a row
 		})
 	})
 	cuts := shuffled(g, distinct(stored))

@@ -86,7 +86,8 @@ func (e *Statement) checkCallsInDatabase(t *catalog.Table, use ExpressionUse) (e
 		existsIn := func(database string) bool {
 			return len(e.Catalog.RoutinesNamed(tree.TableName{Catalog: database, Schema: name[0], Table: name[1]})) > 0
 		}
-		if len(name) == 2 && existsIn(e.Session.Database) && !existsIn(database) {
+		// A call with a schema still finds a built-in function.
+		if len(name) == 2 && !build.IsBuiltin(name[1]) && existsIn(e.Session.Database) && !existsIn(database) {
 			err = sqlstate.New(sqlstate.FeatureNotSupported, "%s cannot call function %s of another database", use.Description, name[1]).
 				WithHint("Create the function in database %q.", database)
 		}
