@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"simulacrum/db/sql/build"
+	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/schema/internal/sqltext"
@@ -86,8 +87,11 @@ func (e *Statement) checkCallsInDatabase(t *catalog.Table, use ExpressionUse) (e
 		existsIn := func(database string) bool {
 			return len(e.Catalog.RoutinesNamed(tree.TableName{Catalog: database, Schema: name[0], Table: name[1]})) > 0
 		}
-		// A call with a schema still finds a built-in function.
-		if len(name) == 2 && !build.IsBuiltin(name[1]) && existsIn(e.Session.Database) && !existsIn(database) {
+		// A call with a schema also finds built-in functions, and those of extensions.
+		if len(name) != 2 || build.IsBuiltin(name[1]) || builtins.YieldsToRoutine(name[1]) {
+			return name
+		}
+		if existsIn(e.Session.Database) && !existsIn(database) {
 			err = sqlstate.New(sqlstate.FeatureNotSupported, "%s cannot call function %s of another database", use.Description, name[1]).
 				WithHint("Create the function in database %q.", database)
 		}
