@@ -15,6 +15,8 @@ import (
 func BuildCommand(dir, pkg, output string, flags ...string) error {
 	cmd := exec.Command("go", slices.Concat([]string{"run", "-exec", "cp"}, flags, []string{pkg, output})...)
 	cmd.Dir = dir
+	// Fewer garbage collections save a seventh of the compiler's time. The user's own GOGC comes later, and wins.
+	cmd.Env = append([]string{"GOGC=400"}, cmd.Environ()...)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s does not build (%w):\n%s", pkg, err, bytes.TrimSpace(out))
 	}

@@ -13,7 +13,7 @@ const (
 	// coldBuildCost is that of the build with counters, if Go's cache has none of its packages.
 	coldBuildCost = 8 * time.Minute
 	// usualRenewalCost is the mean of one scenario's runs with counters.
-	usualRenewalCost = 3 * time.Second
+	usualRenewalCost = 4 * time.Second
 )
 
 // printEstimate logs the processor time that Open is about to use, unless all it needs is cached.
