@@ -242,7 +242,7 @@ func (g *Gossip) PublishStore(d *StoreDescriptor, ttl time.Duration) error {
 	return g.Publish(StoreKey(d.StoreID), d.Encode(nil), ttl)
 }
 
-// PublishSentinel is for the leaseholder of the first range, and is due three times
+// PublishSentinel is for the leaseholder of the first range, and is due at least three times
 // before gossip.sentinel_ttl is over: see SentinelEvery. A node that misses it takes
 // itself for cut off from those who hold the index of everything. where, which may be
 // nil, comes with it and says where those are.
@@ -252,8 +252,12 @@ func (g *Gossip) PublishSentinel(where []byte) {
 	}
 }
 
-// SentinelEvery is how often the leaseholder of the first range calls PublishSentinel.
-func (g *Gossip) SentinelEvery() time.Duration { return g.sentinelTTL / 3 }
+// maxSentinelInterval applies however long the sentinel lives. It also carries the location of the
+// first range, and a node that has an outdated one cannot look up any range.
+const maxSentinelInterval = 5 * time.Second
+
+// SentinelEvery returns how often the leaseholder of the first range calls PublishSentinel.
+func (g *Gossip) SentinelEvery() time.Duration { return min(g.sentinelTTL/3, maxSentinelInterval) }
 
 // Connected reports that the sentinel was heard of lately.
 func (g *Gossip) Connected() bool {

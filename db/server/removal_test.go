@@ -276,10 +276,10 @@ func TestStillborn(t *testing.T) {
 	w.wantProbes("replica: split without a right side, which was removed before")
 }
 
-// The first range is found when it is nowhere where it began, by a node that has just
-// started, too: gossip says where it is, since no index does.
+// A restarted node finds the first range after it has left all of its initial nodes. Only gossip
+// has its location, and a long time to live of the sentinel must not delay that.
 func TestFirstRangeIsFound(t *testing.T) {
-	w := newWorld(t, map[string]int64{"lease.epoch": 1, "replicagc.interval": int64(time.Second)}, nil)
+	w := newWorld(t, map[string]int64{"lease.epoch": 1, "replicagc.interval": int64(time.Second), "gossip.sentinel_ttl": int64(2 * time.Minute)}, nil)
 	done := false
 	n := w.node(5)
 	n.proc.Go("change", func(t env.Task) {
@@ -305,7 +305,7 @@ func TestFirstRangeIsFound(t *testing.T) {
 		_, err := w.node(3).db.Get(t, dialogueKey("a"))
 		found = err == nil
 	})
-	w.until(time.Minute, "n3 finds nothing", func() bool { return found })
+	w.until(5*time.Second, "n3 finds nothing", func() bool { return found })
 }
 
 // A lock that a dead coordinator has left on the index does not keep a replica in its place
