@@ -179,6 +179,10 @@ func TestMisorderedColumns(t *testing.T) {
 
 	wantMismatches(t, ref, recordScript(t, append(setup, "ALTER TABLE t ADD CHECK (x < 9) NOT VALID", "UPDATE t SET v = 'b'")...), 0)
 
+	// A quoted element before the NULL does not end the array.
+	wantMismatches(t, ref, recordScript(t, "SELECT ARRAY[']', NULL] < ARRAY[']', 'a']"), 0)
+	wantMismatches(t, ref, recordScript(t, `SELECT '{"}",NULL}' < ARRAY['}', 'a']`), 0)
+
 	const view = "CREATE VIEW w AS SELECT * FROM t WHERE x > 1"
 	wantMismatches(t, ref, recordScript(t, append(setup, view, "UPDATE w SET v = 'b'")...), 0)
 	besideView := recordScript(t, append(setup, view, "UPDATE t SET v = 'b'")...)
