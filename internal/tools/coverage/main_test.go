@@ -75,7 +75,7 @@ func TestDiffAndRenewal(t *testing.T) {
 	enterFakeModule(t)
 	const report = "executed db/rows/rows.go:14: Write: writes executed by no scenario db/rows/rows.go:12: Write"
 	// The estimate precedes the build, so it also counts the scenario that all leaves out.
-	expect(t, "-diff -", 0, "about 9s of processor time", "4 runs of 2 scenarios", "2 of 2 scenarios is missing", "not applied", report, "to sweep: writes")
+	expect(t, "-diff -", 0, "about 12s of processor time", "4 runs of 2 scenarios", "2 of 2 scenarios is missing", "not applied", report, "to sweep: writes")
 	expect(t, "-diff - -budget 1m", 3, "violation", "!stale", "!table needs")
 	expect(t, "-diff HEAD -budget 1m", 7, "no scenario to sweep")
 
@@ -87,7 +87,7 @@ func TestDiffAndRenewal(t *testing.T) {
 	// Only the scenario that executes the changed function is measured again.
 	edit(t, rowsFile, "return spill()", "return !spill()")
 	edit(t, rowsFile, "seed > 0", "seed >= 0")
-	expect(t, "-diff -", 0, "table needs", "!about 6s", "1 of 2 scenarios", report, "!not applied")
+	expect(t, "-diff -", 0, "table needs", "!about 8s", "1 of 2 scenarios", report, "!not applied")
 	expect(t, "-diff HEAD", 0, report, "!stale")
 
 	// The old row is valid again, although its lines have moved.
