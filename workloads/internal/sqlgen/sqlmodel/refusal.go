@@ -89,6 +89,7 @@ func (g *Generator) invalidUpsert(t *table) Statement {
 		return Statement{Kind: Write, SQL: g.refused(codeInvalidReference, sql+" "+g.almostKey(t)+" DO NOTHING")}
 	}
 	g.discardIf(g.uniqueKey(t, x)(r) == nil || slices.ContainsFunc(g.constraints(t), func(c constraint) bool { return c.violatedBy(r) }))
+	g.discardIf(!slices.Equal(t.touched(r), r)) // ON UPDATE could make the first update fail with another code
 	set := fmt.Sprintf(" DO UPDATE SET %s = excluded.%[1]s", pick(g, columns).sql)
 	return Statement{Kind: Write, SQL: g.refused(codeCardinality, sql+g.conflictTarget(x, unique)+set)}
 }
