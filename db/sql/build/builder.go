@@ -109,6 +109,8 @@ type Builder struct {
 	mutates      bool // the statement or one of its CTEs writes rows
 	// inSubstatement is set while a mutation in WITH or FROM is built.
 	inSubstatement bool
+	// runsRoutines is set once the statement has a trigger or a call of a user's routine.
+	runsRoutines bool
 	// nonlinear names the enclosing constructs that must not contain a recursive reference.
 	nonlinear []string
 	written   []catalog.ID // the tables of the mutations that are built so far

@@ -231,6 +231,7 @@ func (b *Builder) bindArguments(site *callSite, c *candidate, pos int) *routineC
 		}
 		return t
 	}
+	b.runsRoutines = true
 	call := &routineCall{Routine: &plan.Routine{Desc: r}, positions: c.positions}
 	for i, param := range r.Params {
 		t := resolve(param.Type)

@@ -69,11 +69,11 @@ func (b *Builder) keysDiffer(left, right []scalar.Col) scalar.Expr {
 	return &scalar.Or{Args: differences}
 }
 
-// mayBeRewritten reports whether a later mutation or a cascade may change the new rows before they are checked.
-// A cascade can return through other tables, so every foreign key that follows updates counts.
+// mayBeRewritten reports whether a later mutation, a routine or a cascade may change the new rows before they
+// are checked. A cascade can return through other tables, so every foreign key that follows updates counts.
 func (m *mutator) mayBeRewritten() bool {
 	mayCascade := m.spec.Op != plan.InsertOp || len(m.b.cascades) > 0
-	return m.b.inSubstatement || mayCascade && slices.ContainsFunc(m.t.ForeignKeys, followsUpdates)
+	return m.b.inSubstatement || m.b.runsRoutines || mayCascade && slices.ContainsFunc(m.t.ForeignKeys, followsUpdates)
 }
 
 // deferrableUniques adds the checks of the deferrable UNIQUE and PRIMARY KEY constraints.

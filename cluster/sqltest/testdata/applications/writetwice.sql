@@ -62,3 +62,31 @@ UPDATE ring SET id = id + 10, v = 7
   => error 23505
 SELECT * FROM ring ORDER BY id
   => id|up|v: 2|2|2; 5|5|5
+-- Nor is it after a function or a trigger has changed that key.
+CREATE TABLE shifted (k int PRIMARY KEY, v int UNIQUE DEFERRABLE)
+CREATE FUNCTION shift(n int) RETURNS int LANGUAGE sql AS $$ UPDATE shifted SET k = k + 100 WHERE k = n - 1; SELECT n $$
+INSERT INTO shifted SELECT shift(n), n FROM generate_series(1, 2) AS n
+INSERT INTO shifted VALUES (5, 5) RETURNING shift(k + 1)
+  => shift: 6
+CREATE FUNCTION shift_previous() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM shift(NEW.k); RETURN NEW; END $$
+CREATE TRIGGER shifts BEFORE INSERT ON shifted FOR EACH ROW EXECUTE FUNCTION shift_previous()
+INSERT INTO shifted VALUES (11, 11), (12, 12)
+INSERT INTO shifted VALUES (21, 21), (22, 21)
+  => error 23505
+CREATE OR REPLACE TRIGGER shifts AFTER INSERT ON shifted FOR EACH ROW EXECUTE FUNCTION shift_previous()
+INSERT INTO shifted VALUES (31, 31), (32, 32)
+SELECT k FROM shifted ORDER BY v
+  => k: 101; 2; 105; 111; 12; 131; 32
+-- Foreign keys and exclusion constraints also check the row as a function has left it.
+CREATE TABLE adopted (k int PRIMARY KEY, up int REFERENCES shifted)
+CREATE FUNCTION adopt(n int) RETURNS SETOF int LANGUAGE sql AS $$ UPDATE adopted SET up = n RETURNING up $$
+INSERT INTO adopted VALUES (1, 999) RETURNING (SELECT count(*) FROM adopt(k + 1))
+  => count: 1
+INSERT INTO adopted VALUES (2, 999) RETURNING shift(0)
+  => error 23503
+CREATE TABLE booked (k int PRIMARY KEY, during int4range, EXCLUDE USING gist (during WITH &&) DEFERRABLE)
+CREATE FUNCTION renumber() RETURNS int LANGUAGE sql AS $$ UPDATE booked SET k = k + 100; SELECT 0 $$
+INSERT INTO booked VALUES (1, '[1,3)') RETURNING renumber()
+  => renumber: 0
+INSERT INTO booked VALUES (2, '[2,4)') RETURNING renumber()
+  => error 23P01
