@@ -392,6 +392,9 @@ func (g *Generator) createTable() Statement {
 	forWrites := g.focus == onWrites || g.focus == onConflicts
 	if forWrites && g.chance(70) || g.focus != onFunctions && g.chance(15) {
 		parts = append(parts, g.newUnique(t))
+		// PostgreSQL merges a constraint with an equal primary key, so dropping it would drop both.
+		repeatsPrimaryKey := len(t.indexes) == 2 && keySQL(t.indexes[0].key) == keySQL(t.indexes[1].key)
+		g.discardIf(g.Postgres && repeatsPrimaryKey)
 	}
 	if g.chance(25) || forWrites && g.chance(40) {
 		parts = append(parts, g.newCheck(t, false))
