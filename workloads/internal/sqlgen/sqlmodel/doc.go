@@ -8,6 +8,7 @@
 //	value.go                                        types and their values
 //	scalar.go, function.go, condition.go, match.go  expressions
 //	relation.go, order.go, aggregate.go, window.go  relational operators
+//	with.go                                         common table expressions
 //	table.go, constraint.go                         tables and their constraints
 //	write.go, writepair.go, change.go               writes and schema changes
 //	limits.go                                       conversions and arithmetic at the limits of types

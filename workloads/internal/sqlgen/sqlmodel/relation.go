@@ -43,8 +43,9 @@ func (g *Generator) newOperators() []operator {
 		unary("grouping sets", 20, func(in relation) query {
 			return g.aggregation(in, some(g, in.columns, 2), oneOf(g, "ROLLUP", "CUBE", "GROUPING SETS"))
 		}),
-		{"subquery filter", g.subqueryFilter}, {"subquery value", g.subqueryValue}, {"set-returning function", g.setFunction},
-		{"with", g.with}, {"with recursive", g.withRecursive}, {"join using", g.joinUsing}, {"chain of joins", g.joinChain},
+		{"subquery filter", g.subqueryFilter}, {"subquery value", g.subqueryValue}, {"uncorrelated subquery", g.uncorrelatedSubquery},
+		{"set-returning function", g.setFunction},
+		{"with", g.with}, {"with recursive", g.withRecursive}, {"rerun", g.rerun}, {"join using", g.joinUsing}, {"chain of joins", g.joinChain},
 		{"lateral join", func(s scope, input source) relation {
 			left := input(s)
 			inner := left.nested()
@@ -87,7 +88,11 @@ func (g *Generator) relation(s scope, depth int) relation {
 	return op.build(s, func(s scope) relation { return g.relation(s, oneOf(g, 0, depth-1, depth-1)) })
 }
 
+// leaf returns a table, a VALUES list or an enclosing common table expression.
 func (g *Generator) leaf(s scope) relation {
+	if len(s.commonTables) > 0 && g.chance(70) {
+		return pick(g, s.commonTables)(s)
+	}
 	if g.focus == onConstants && g.chance(15) || g.focus != onConstants && g.chance(88) {
 		return g.scan(s, pick(g, g.tables))
 	}
@@ -203,6 +208,19 @@ func (g *Generator) subqueryValue(s scope, input source) relation {
 		e = g.subqueryPredicate(in.scope, input(in.nested()))
 	}
 	return g.derived(s, g.selectFrom(in, append(some(g, in.columns, 2), e)))
+}
+
+// uncorrelatedSubquery adds a column with a subquery that does not mention the current row. A database
+// computes its result once and caches it. Most other subqueries become joins.
+func (g *Generator) uncorrelatedSubquery(s scope, input source) relation {
+	in, other := input(s), input(s)
+	var e expr
+	if g.chance(50) {
+		e = firstValue(g.grouped(other, nil, []aggregate{g.aggregate(other.columns)}, ""))
+	} else {
+		e = g.subqueryPredicate(in.scope, other)
+	}
+	return g.derived(s, g.selectFrom(in, append(some(g, in.columns, 1), e)))
 }
 
 func (g *Generator) joinOn(kind string, left, right relation) relation {
@@ -326,44 +344,6 @@ func (g *Generator) setFunction(s scope, input source) relation {
 	return g.join(oneOf(g, "INNER", "LEFT"), in, right, oneOf(g, always, g.joinCondition(in.terms, right.scope)))
 }
 
-// with applies an operator to a common table expression, which is read once for each of its inputs.
-func (g *Generator) with(s scope, input source) relation {
-	in, name := g.where(input(s), 20), g.alias()
-	common := g.selectFrom(in, some(g, in.columns, 3))
-	body := pick(g, g.operators).build(s, func(s scope) relation { return g.named(s, name, common) })
-	q := g.selectFrom(g.where(body, 30), some(g, body.columns, 3))
-	q.sql = fmt.Sprintf("WITH %s AS %s(%s) %s", name, oneOf(g, "", "MATERIALIZED ", "NOT MATERIALIZED "), common.sql, q.sql)
-	return g.derived(s, q)
-}
-
-// withRecursive iterates a join or a filter. The first column counts the iterations.
-func (g *Generator) withRecursive(s scope, input source) relation {
-	in, name, all := input(s), g.alias(), g.chance(50)
-	widened := func(e expr) expr { return call(e.typ, "(%s)::"+e.typ.name, func(v row) value { return v[0] }, e) }
-	first := g.selectFrom(in, each([]expr{g.literal(intType, integer(0)), pick(g, in.columns)}, widened))
-	var working []row
-	step := g.named(s, name, query{items: first.items, rows: func() []row { return working }})
-	if g.chance(50) {
-		step = g.joinOn(oneOf(g, "INNER", "LEFT"), step, g.leaf(s))
-	}
-	depth := strict(intType, "%s + 1", func(v row) value { return number(v[0].n + 1) }, step.columns[0])
-	item := g.scalar(step.scope, first.items[1].typ)
-	if !all && g.chance(50) { // only the removal of duplicates ends this recursion
-		depth, item = step.columns[0], g.term(step.scope, item.typ)
-	}
-	next := g.selectFrom(g.filtered(step, comparison("<").scalars(step.columns[0], g.literal(intType, integer(2)))), []expr{depth, widened(item)})
-	sql := fmt.Sprintf("WITH RECURSIVE %s (a, b) AS (%s UNION%s %s) SELECT * FROM %[1]s", name, first.sql, when(all, " ALL"), next.sql)
-	return g.derived(s, query{sql, first.items, func() (out []row) {
-		for working = first.rows(); len(working) > 0; working = next.rows() {
-			if !all {
-				working = distinct(slices.Concat(out, working))[len(out):]
-			}
-			out = append(out, working...)
-		}
-		return out
-	}})
-}
-
 // printable returns e in a form whose text is the same for all equal values, if e is inexact.
 func printable(e expr) expr {
 	if !e.inexact {
@@ -420,6 +400,8 @@ func (g *Generator) query() (_ query, ordered bool) {
 		}
 	case g.focus == onConstants && g.chance(60): // alternative plans verify the properties of a single operator
 		in = g.relation(scope{}, 1)
+	case g.focus == onOperators && g.chance(15):
+		in = g.rerun(s, g.leaf)
 	default:
 		in = g.where(g.relation(s, depth), 35)
 	}

@@ -61,6 +61,8 @@ type scope struct {
 	indexes      []index
 	// subqueries is the depth to which subqueries may be nested.
 	subqueries int
+	// commonTables read the enclosing common table expressions.
+	commonTables []source
 }
 
 func (s scope) with(other scope) scope {
@@ -70,7 +72,7 @@ func (s scope) with(other scope) scope {
 
 // nested returns the scope in which a subquery of s starts.
 func (s scope) nested() scope {
-	return scope{outer: slices.Concat(s.terms, s.outer), subqueries: s.subqueries - 1}
+	return scope{outer: slices.Concat(s.terms, s.outer), subqueries: s.subqueries - 1, commonTables: s.commonTables}
 }
 
 func ofType(list []expr, t *sqlType) []expr {
@@ -349,7 +351,12 @@ func (g *Generator) scalarSubquery(s scope, t *sqlType) expr {
 		q = g.selectFrom(in, []expr{inexact(g.scalar(in.scope, t))})
 		q = g.slice(g.sorted(q, nil), g.rng.Int64N(2), 1)
 	}
-	return inexact(expr{sql: "(" + q.sql + ")", typ: t, eval: func() value {
+	return firstValue(q)
+}
+
+// firstValue returns a query of one column and at most one row as an expression.
+func firstValue(q query) expr {
+	return inexact(expr{sql: "(" + q.sql + ")", typ: q.items[0].typ, eval: func() value {
 		if rows := q.rows(); len(rows) > 0 {
 			return rows[0][0]
 		}
