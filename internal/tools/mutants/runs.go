@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -23,6 +24,7 @@ const (
 	exitInternal = 1
 	exitSafety   = 3
 	exitLiveness = 4
+	exitVacuous  = 7
 	exitTimeout  = -1 // ours: the run did not end in time and was killed
 )
 
@@ -136,6 +138,8 @@ func (r *Runs) Run(t Trial) (Outcome, error) {
 	return o, err
 }
 
+// execute runs a trial as a sweep of one seed. With -seed, the command would also write the report of
+// a passing run, which can cost as much as the run.
 func (r *Runs) execute(t Trial) (Outcome, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), r.timeout)
 	defer cancel()
@@ -144,7 +148,8 @@ func (r *Runs) execute(t Trial) (Outcome, error) {
 		return Outcome{}, err
 	}
 	defer os.RemoveAll(out)
-	cmd := exec.CommandContext(ctx, r.bin.Path, "-scenario", t.Scenario, "-seed", fmt.Sprint(t.Seed), "-json", "-out", out)
+	seeds := table.Seeds{First: t.Seed, Last: t.Seed}
+	cmd := exec.CommandContext(ctx, r.bin.Path, "-scenario", t.Scenario, "-seeds", seeds.String(), "-jobs", "1", "-json", "-out", out)
 	if r.bin.From != "" {
 		cmd.Args = append(cmd.Args, "-from", r.bin.From)
 	}
@@ -171,8 +176,8 @@ func (r *Runs) execute(t Trial) (Outcome, error) {
 	return o, r.read(&o, stdout.Bytes(), stderr.String())
 }
 
-// read takes the violated checks from the run's JSON. Usage errors concern the
-// whole sweep and are returned; other ends without a verdict belong to the run.
+// read takes the run's exit code and violated checks from the first line of JSON. It returns usage
+// errors, which concern all trials, and stores any other end without a verdict in o.
 func (r *Runs) read(o *Outcome, stdout []byte, stderr string) error {
 	if o.Exit == 2 && strings.Contains(stderr, "\ngoroutine ") {
 		o.Exit = exitInternal // a panic that reached the Go runtime ends with the same code as a usage error
@@ -181,10 +186,16 @@ func (r *Runs) read(o *Outcome, stdout []byte, stderr string) error {
 		return fmt.Errorf("%s -seed %d: usage: %s", o.Scenario, o.Seed, strings.TrimSpace(stderr))
 	}
 	var result struct {
+		Exit     int
+		Internal string
 		Verdicts []struct{ Check, Verdict string }
 	}
-	if err := json.Unmarshal(stdout, &result); err != nil && (o.Exit == 0 || o.Caught()) {
+	err := json.NewDecoder(bytes.NewReader(stdout)).Decode(&result)
+	if err != nil && (o.Exit == exitOK || o.Caught()) {
 		return fmt.Errorf("%s -seed %d: reading its -json output: %w", o.Scenario, o.Seed, err)
+	}
+	if err == nil && o.Exit == exitVacuous {
+		o.Exit = result.Exit // a sweep is also vacuous if its only run passes, but lacks a rare event
 	}
 	for _, v := range result.Verdicts {
 		if v.Verdict == "violation" {
@@ -192,7 +203,7 @@ func (r *Runs) read(o *Outcome, stdout []byte, stderr string) error {
 		}
 	}
 	if o.Exit != 0 && !o.Caught() {
-		o.Error = firstLines(stderr, 5)
+		o.Error = firstLines(cmp.Or(result.Internal, stderr), 5)
 	}
 	return nil
 }

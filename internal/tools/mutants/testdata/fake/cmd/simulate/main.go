@@ -12,7 +12,12 @@ import (
 
 func main() {
 	scenario := flag.String("scenario", "", "")
-	seed := flag.Int("seed", 0, "")
+	seed := new(int)
+	flag.Func("seeds", "", func(s string) error {
+		_, err := fmt.Sscanf(s, "%d-", seed)
+		return err
+	})
+	flag.Int("jobs", 0, "")
 	flag.Bool("json", false, "")
 	flag.String("out", "", "")
 	list := flag.Bool("list", false, "")
@@ -43,6 +48,10 @@ func main() {
 	case rules.Idle(*seed):
 		verdict, code = "vacuous", 7
 	}
-	fmt.Printf("{\"seed\": %d, \"verdicts\": [{\"check\": %q, \"verdict\": %q}]}\n", *seed, check, verdict)
+	fmt.Printf("{\"seed\": %d, \"exit\": %d, \"verdicts\": [{\"check\": %q, \"verdict\": %q}]}\n", *seed, code, check, verdict)
+	if code == 0 {
+		code = 7 // as for a sweep that is too short to have all of its scenario's events
+	}
+	fmt.Printf("{\"exit\": %d, \"runs\": 1}\n", code)
 	os.Exit(code)
 }
