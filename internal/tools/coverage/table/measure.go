@@ -135,23 +135,22 @@ func (m *meter) buildOnce() error {
 	return err
 }
 
-// profile runs the command, and returns its counters in Go's text format.
-func (m *meter) profile(args ...string) (Result, string, error) {
+// profile calls run with a folder for counters, and returns their sums in Go's text format.
+func (m *meter) profile(run func(counters string) error) (string, error) {
 	counters, err := os.MkdirTemp("", "counters")
 	if err != nil {
-		return Result{}, "", err
+		return "", err
 	}
 	defer os.RemoveAll(counters)
-	result, err := Run(m.dir, counters, args...)
-	if err != nil {
-		return result, "", err
+	if err := run(counters); err != nil {
+		return "", err
 	}
 	file := filepath.Join(counters, "profile")
 	if _, err := Output(m.Root, m.covdata, "textfmt", "-i", counters, "-o", file); err != nil {
-		return result, "", err
+		return "", err
 	}
 	text, err := os.ReadFile(file)
-	return result, string(text), err
+	return string(text), err
 }
 
 // executedLines returns the lines of a profile whose count is not zero, which are a small part.
@@ -199,11 +198,14 @@ func (m *meter) readLayout() (layout, error) {
 	if err := m.buildOnce(); err != nil {
 		return l, err
 	}
-	result, profile, err := m.profile("-list", "-json")
-	if err != nil {
-		return l, err
-	}
-	l.All, err = ParseAll(result.Stdout)
+	profile, err := m.profile(func(counters string) error {
+		result, err := Run(m.dir, counters, "-list", "-json")
+		if err != nil {
+			return err
+		}
+		l.All, err = ParseAll(result.Stdout)
+		return err
+	})
 	if err != nil {
 		return l, err
 	}
@@ -248,21 +250,24 @@ func (m *meter) fill(rows []*Row, measure func(scenario string) (*Row, error)) e
 // renew measures one seed of a scenario, and a second one if the first was cheap.
 func (m *meter) renew(scenario string) (*Row, error) {
 	seed := renewalSeed(scenario)
-	r, err := m.measure(scenario, Seeds{seed, seed})
-	if err != nil || r.CPU >= cheapRun {
-		return r, err
-	}
-	next, err := m.measure(scenario, Seeds{seed + 1, seed + 1})
-	if err != nil {
-		return nil, err
-	}
-	r.extend(next)
-	m.store(r)
-	return r, nil
+	return m.measure(scenario, Seeds{seed, seed}, cheapRun)
 }
 
-// measure sweeps one scenario and caches its row, unless the folder already has that sweep.
-func (m *meter) measure(scenario string, seeds Seeds) (*Row, error) {
+// runSeeds sweeps seeds of the row's scenario, and adds their processor time to the row.
+func (m *meter) runSeeds(r *Row, seeds Seeds, counters, out string) error {
+	result, err := Run(m.dir, counters, "-scenario", r.Scenario, "-seeds", seeds.String(), "-jobs", "1", "-out", out)
+	r.CPU += result.CPU
+	if result.Exit != 0 {
+		m.logMu.Lock()
+		defer m.logMu.Unlock()
+		fmt.Fprintf(m.Log, "exit code %d: simulate -scenario %s -seeds %v\n", result.Exit, r.Scenario, seeds)
+	}
+	return err
+}
+
+// measure sweeps one scenario and caches its row, unless the folder already has that sweep. It adds
+// the next seed if the sweep has used less processor time than minCPU.
+func (m *meter) measure(scenario string, seeds Seeds, minCPU time.Duration) (*Row, error) {
 	part := fmt.Sprintf("%s-%v", strings.ReplaceAll(scenario, "/", "-"), seeds)
 	out := filepath.Join(m.dir, m.build, part)
 	finished, _ := os.ReadFile(filepath.Join(out, "row"))
@@ -274,17 +279,19 @@ func (m *meter) measure(scenario string, seeds Seeds) (*Row, error) {
 	if err := os.RemoveAll(out); err != nil {
 		return nil, err
 	}
-	result, profile, err := m.profile("-scenario", scenario, "-seeds", seeds.String(), "-jobs", "1", "-out", out)
+	r := &Row{Scenario: scenario, Seeds: seeds, File: m.tree.scenarios[scenario],
+		Counts: map[digest][]uint32{}, Data: map[string]digest{}}
+	// The sweeps share one profile, because converting it costs as much as a cheap run.
+	profile, err := m.profile(func(counters string) error {
+		if err := m.runSeeds(r, seeds, counters, out); err != nil || r.CPU >= minCPU {
+			return err
+		}
+		r.Seeds.Last++
+		return m.runSeeds(r, Seeds{r.Seeds.Last, r.Seeds.Last}, counters, out)
+	})
 	if err != nil {
 		return nil, err
 	}
-	if result.Exit != 0 {
-		m.logMu.Lock()
-		fmt.Fprintf(m.Log, "exit code %d: simulate -scenario %s -seeds %v\n", result.Exit, scenario, seeds)
-		m.logMu.Unlock()
-	}
-	r := &Row{Scenario: scenario, Seeds: seeds, CPU: result.CPU, File: m.tree.scenarios[scenario],
-		Counts: map[digest][]uint32{}, Data: map[string]digest{}}
 	err = m.tree.parseProfile(executedLines(profile), func(f *Function, s span, count uint32) {
 		if r.Counts[f.digest] == nil {
 			r.Counts[f.digest] = make([]uint32, len(f.Blocks))

@@ -103,21 +103,6 @@ func (r *Row) Count(b *Block) uint32 {
 	return 0
 }
 
-// extend adds the row of the seeds that follow those of r.
-func (r *Row) extend(next *Row) {
-	r.Seeds.Last = next.Seeds.Last
-	r.CPU += next.CPU
-	maps.Copy(r.Data, next.Data)
-	for function, counts := range next.Counts {
-		if r.Counts[function] == nil {
-			r.Counts[function] = make([]uint32, len(counts))
-		}
-		for i, count := range counts {
-			r.Counts[function][i] += count
-		}
-	}
-}
-
 // Executed reports whether any scenario executes the block.
 func (t *Table) Executed(b *Block) bool {
 	return slices.ContainsFunc(t.Rows, func(r *Row) bool { return r.Count(b) > 0 })
@@ -216,7 +201,7 @@ func Sweep(c Config, seeds Seeds, dir string) (*Table, error) {
 		return nil, fmt.Errorf("%w: a sweep has at most %d runs, so give at most %d seeds", ErrSelection, maxRuns, most)
 	}
 	rows := make([]*Row, len(m.Scenarios))
-	err = m.fill(rows, func(scenario string) (*Row, error) { return m.measure(scenario, seeds) })
+	err = m.fill(rows, func(scenario string) (*Row, error) { return m.measure(scenario, seeds, 0) })
 	return &Table{rows, m.tree}, err
 }
 
