@@ -21,7 +21,8 @@ type cascade struct {
 	deleted       bool
 }
 
-// build returns the statement of the action. b must not be used for another one.
+// build returns the statement of the action, which looks up the children by their key. b must not be
+// used for another statement.
 func (c *cascade) build(b *Builder) (*Root, error) {
 	op := plan.UpdateOp
 	if c.deleted && c.action == catalog.Cascade {
@@ -38,7 +39,7 @@ func (c *cascade) build(b *Builder) (*Root, error) {
 		m.spec.Triggers.Cause = c.cause(b)
 	}
 	b.use(&c.child.Header)
-	table := m.read(false)
+	table, virtual := m.readStored(false)
 	s := &memo.WithScan{ID: c.buffer, Name: c.parent.Name, Rows: 10}
 	keepColumns(b, s, c.columns, c.parent, c.fk.RefColumns, true)
 	old := s.Cols
@@ -53,9 +54,14 @@ func (c *cascade) build(b *Builder) (*Root, error) {
 	for i, id := range c.fk.Columns {
 		refs[i] = m.oldCol(id)
 	}
+	// A lookup join needs a scan as its right side, so virtual columns are computed after the join,
+	// unless the key has one.
+	if slices.ContainsFunc(virtual, func(it memo.Item) bool { return slices.Contains(refs, it.Col) }) {
+		table, virtual = b.projectComputed(table, virtual), nil
+	}
 	rows := b.f.Select(b.f.Add(s), b.f.Conds(conds...))
-	m.rel = b.f.Join(plan.Inner, table, rows, recheck(m.lock, b.f.Conds(b.equal(refs, old)...)))
-	m.rel = b.f.Add(&memo.DistinctOn{Input: m.rel, Keys: m.primary()})
+	m.rel = b.joinByKey(plan.Inner, rows, table, recheck(m.lock, b.f.Conds(b.equal(refs, old)...)))
+	m.rel = b.f.Add(&memo.DistinctOn{Input: b.projectComputed(m.rel, virtual), Keys: m.primary()})
 	for _, col := range m.cols {
 		m.spec.Old = append(m.spec.Old, m.oldCol(col.ID))
 	}

@@ -43,7 +43,7 @@ func (m *mutator) joinOld(lock bool, on func() memo.Conds) {
 	table, virtual := m.readStored(lock)
 	notNull := table.Props().NotNull.List()
 	if len(virtual) == 0 || len(notNull) == 0 {
-		m.rel = b.joinDuplicates(plan.Left, m.rel, b.projectComputed(table, virtual), on())
+		m.rel = b.joinByKey(plan.Left, m.rel, b.projectComputed(table, virtual), on())
 		return
 	}
 	// A lookup join needs a scan as its right side, so the virtual columns are computed after the join.
@@ -57,7 +57,7 @@ func (m *mutator) joinOld(lock bool, on func() memo.Conds) {
 		expressions[it.Col] = b.f.Replace(it.X, expressions) // it may use another virtual column
 		virtual[i].X = nullUnless(found, expressions[it.Col])
 	}
-	m.rel = b.joinDuplicates(plan.Left, m.rel, table, b.f.ReplaceConds(on(), expressions))
+	m.rel = b.joinByKey(plan.Left, m.rel, table, b.f.ReplaceConds(on(), expressions))
 	m.project(virtual)
 }
 

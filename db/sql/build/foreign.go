@@ -177,7 +177,7 @@ func show(row []types.Datum) string {
 	return strings.Join(out, ", ")
 }
 
-// hasParent checks that new rows refer to rows that are there.
+// hasParent adds the check that the written rows refer to existing rows, which it looks up by key.
 func (m *mutator) hasParent(f *catalog.ForeignKey) {
 	b := m.b
 	parent, err := b.cat.TableByID(f.RefTable)
@@ -200,15 +200,15 @@ func (m *mutator) hasParent(f *catalog.ForeignKey) {
 	rows, cols := m.newKeys(f)
 	missing := rows
 	for _, t := range b.keyStores(parent) {
-		var parents memo.Rel
-		var refs []scalar.Col
-		if ids := sameColumns(parent, t, f.RefColumns); b.cfg.RowLocks {
+		ids := sameColumns(parent, t, f.RefColumns)
+		if b.cfg.RowLocks {
 			wanted, keys := m.newKeys(f)
-			parents, refs = b.keyShared(wanted, keys, t, ids)
+			parents, refs := b.keyShared(wanted, keys, t, ids)
+			missing = b.f.Join(plan.Anti, missing, parents, b.f.Conds(b.equal(cols, refs)...))
 		} else {
-			parents, refs = b.tableFor(t, ids)
+			parents, refs := b.tableFor(t, ids)
+			missing = b.joinByKey(plan.Anti, missing, parents, b.f.Conds(b.equal(cols, refs)...))
 		}
-		missing = b.f.Join(plan.Anti, missing, parents, b.f.Conds(b.equal(cols, refs)...))
 	}
 	b.checks = append(b.checks, Check{Rel: b.f.Project(missing, memo.SetOf(cols...), nil), Cols: cols, Name: f.Name, Err: orphan, Deferrable: deferrable(m.t, f),
 		Recheck: &plan.DeferrableKey{Table: m.t.ID, Constraint: f.ID}})
@@ -335,7 +335,7 @@ func (m *mutator) changedKeys(f *catalog.ForeignKey) (memo.Rel, []scalar.Col) {
 	return b.f.Select(b.f.Add(s), b.f.Conds(conds...)), old
 }
 
-// gone returns the old keys that the table does not have any more.
+// gone returns the old keys that a lookup in the table does not find any more.
 func (m *mutator) gone(f *catalog.ForeignKey) (memo.Rel, []scalar.Col) {
 	b := m.b
 	rows, old := m.changedKeys(f)
@@ -345,7 +345,7 @@ func (m *mutator) gone(f *catalog.ForeignKey) (memo.Rel, []scalar.Col) {
 	}
 	for _, t := range stores {
 		table, ids := b.tableFor(t, sameColumns(m.t, t, f.RefColumns))
-		rows = b.f.Join(plan.Anti, rows, table, b.f.Conds(b.equal(old, ids)...))
+		rows = b.joinByKey(plan.Anti, rows, table, b.f.Conds(b.equal(old, ids)...))
 	}
 	return rows, old
 }
@@ -361,7 +361,7 @@ func differs(b *Builder, old, now []scalar.Col) scalar.Expr {
 	return &scalar.Or{Args: out}
 }
 
-// noChildren checks that nothing refers to keys that are gone.
+// noChildren adds the check that no row of child refers to a key that the statement has removed.
 func (m *mutator) noChildren(child *catalog.Table, f *catalog.ForeignKey) {
 	b := m.b
 	rows, old := m.gone(f)
@@ -370,7 +370,7 @@ func (m *mutator) noChildren(child *catalog.Table, f *catalog.ForeignKey) {
 		referenced, _ = b.keyShared(rows, old, child, f.Columns)
 	} else {
 		table, refs := b.tableFor(child, f.Columns)
-		referenced = b.f.Join(plan.Semi, rows, table, b.f.Conds(b.equal(old, refs)...))
+		referenced = b.joinByKey(plan.Semi, rows, table, b.f.Conds(b.equal(old, refs)...))
 	}
 	t := m.t
 	parent, tname, name, list := m.t.Name, child.Name, f.Name, names(m.t, f.RefColumns)

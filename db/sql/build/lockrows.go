@@ -192,9 +192,10 @@ func (m *mutator) lockConflicting(set []*tree.Assignment) {
 	m.lockOld()
 }
 
-// joinDuplicates joins new rows with those of a table that have the same key. The search waits for
-// uncommitted rows at every isolation level, so even in a small table it must read only those keys.
-func (b *Builder) joinDuplicates(kind plan.JoinKind, rows, table memo.Rel, on memo.Conds) memo.Rel {
+// joinByKey joins written rows with those of a table that have the same key, for a constraint or a
+// conflict. A scan would wait for the writers of unrelated rows, so even in a small table the join
+// reads only those keys, if an index allows that.
+func (b *Builder) joinByKey(kind plan.JoinKind, rows, table memo.Rel, on memo.Conds) memo.Rel {
 	return b.f.Add(&memo.Join{Kind: kind, Left: rows, Right: table, On: on, Hint: memo.PreferLookup})
 }
 
@@ -204,7 +205,7 @@ func (m *mutator) dropConflicting(a arbiter) {
 	b, cols := m.b, m.rel.Props().Out
 	if !m.spec.RowLocks {
 		table := m.read(false)
-		m.rel = b.joinDuplicates(plan.Anti, m.rel, table, m.matching(a))
+		m.rel = b.joinByKey(plan.Anti, m.rel, table, m.matching(a))
 		return
 	}
 	m.joinOld(false, func() memo.Conds { return recheck(m.lock, m.matching(a)) })
@@ -220,7 +221,8 @@ func (b *Builder) keyShared(in memo.Rel, keys []scalar.Col, t *catalog.Table, id
 	spec := &plan.LockRows{}
 	b.addTarget(spec, plan.LockTarget{Table: t, Strength: plan.ForKeyShare}, cols)
 	distinct := b.f.Add(&memo.DistinctOn{Input: in, Keys: memo.SetOf(keys...)})
-	return b.f.Add(&memo.LockRows{Input: b.f.Join(plan.Inner, distinct, table, recheck(spec, b.f.Conds(b.equal(keys, refs)...))), Spec: spec}), refs
+	found := b.joinByKey(plan.Inner, distinct, table, recheck(spec, b.f.Conds(b.equal(keys, refs)...)))
+	return b.f.Add(&memo.LockRows{Input: found, Spec: spec}), refs
 }
 
 // guardCheck sets how check i deals with concurrent transactions. keys are the rows that it checks.

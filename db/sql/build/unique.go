@@ -29,7 +29,7 @@ func (m *mutator) isUnique(u *catalog.Unique) {
 		table, ids := b.tableFor(m.t, needed)
 		on := append(b.equal(cols[:n], ids[:n]), m.belongs(u.Predicate, more, ids[keyEnd:])...)
 		on = append(on, b.keysDiffer(own, ids[n:keyEnd]))
-		return b.joinDuplicates(kind, left, table, b.f.Conds(on...)), ids[n:keyEnd]
+		return b.joinByKey(kind, left, table, b.f.Conds(on...)), ids[n:keyEnd]
 	}
 	// One row for each value keeps the joins linear when many rows collide.
 	onePerValue := func(in memo.Rel) memo.Rel {

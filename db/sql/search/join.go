@@ -28,7 +28,8 @@ type joinKey struct {
 	cond memo.Cond
 }
 
-// join offers a plan for each enabled join algorithm, and for both orders of an inner join.
+// join offers a plan for each enabled join algorithm, and for both orders of an inner join. With the
+// hint PreferLookup, it offers the others only if no index allows a lookup join.
 func (o *optimizer) join(e *memo.Join, s *slot) {
 	j := &joiner{o: o, e: e, l: e.Left, r: e.Right, kind: e.Kind, to: s}
 	if e.Right.Props().Outer.Intersects(e.Left.Props().Out) {
@@ -51,7 +52,8 @@ func (o *optimizer) join(e *memo.Join, s *slot) {
 	if e.Hint != "HASH" && e.Hint != "MERGE" && o.on("LookupJoin") {
 		j.lookup()
 	}
-	if e.Kind == plan.Inner && e.Hint == "" && o.on("CommuteJoin") {
+	mayCommute := e.Hint == "" || e.Hint == memo.PreferLookup
+	if e.Kind == plan.Inner && mayCommute && o.on("CommuteJoin") {
 		uncommuted := s.best
 		c := &joiner{o: o, e: e, l: e.Right, r: e.Left, kind: e.Kind, to: s, rest: j.rest}
 		for _, k := range j.keys {

@@ -68,15 +68,16 @@ func Recheck(e *ddl.Statement, v *exec.Violations) error {
 		return ForeignKey(e, t, f)
 	}
 	for rows := range slices.Chunk(v.Rows, keysPerCheck) {
-		if err := foreignKeyWhere(e, t, f, keyFilter(t, f.Columns, rows)); err != nil {
+		if err := foreignKeyOf(e, t, f, rows); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// keyFilter returns a condition that holds for the rows of c whose values in cols are one of rows.
-func keyFilter(t *catalog.Table, cols []catalog.ColumnID, rows [][]types.Datum) string {
+// keyFilter returns a condition that holds for the rows of t, under an alias, whose values in cols are
+// one of rows.
+func keyFilter(alias string, t *catalog.Table, cols []catalog.ColumnID, rows [][]types.Datum) string {
 	format := types.DefaultFormat()
 	format.Postgres = true
 	format.ExtraFloat = 3 // floats must read back exactly
@@ -85,7 +86,7 @@ func keyFilter(t *catalog.Table, cols []catalog.ColumnID, rows [][]types.Datum) 
 		var parts []string
 		for i, id := range cols {
 			value := &tree.StrLit{Value: types.FormatText(row[i], nil, &format)}
-			parts = append(parts, "c."+tree.Quote(t.Column(id).Name)+" = "+tree.String(value))
+			parts = append(parts, alias+"."+tree.Quote(t.Column(id).Name)+" = "+tree.String(value))
 		}
 		keys = append(keys, strings.Join(parts, " AND "))
 	}
@@ -104,7 +105,7 @@ func recheckUnique(e *ddl.Statement, t *catalog.Table, x *catalog.Index, v *exec
 		filters = []string{"(" + list + ") IS NOT NULL"}
 	}
 	for rows := range slices.Chunk(v.Rows, keysPerCheck) {
-		filters = append(filters, keyFilter(t, ids, rows))
+		filters = append(filters, keyFilter("c", t, ids, rows))
 	}
 	for _, filter := range filters {
 		query := fmt.Sprintf("SELECT %s FROM [%d AS c] WHERE %s GROUP BY %s HAVING count(*) > 1 LIMIT 1", list, t.ID, filter, list)

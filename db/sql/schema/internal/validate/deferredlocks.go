@@ -58,5 +58,5 @@ func LockParents(c *lookup.Catalog, run CheckRunners, t *catalog.Table, f *catal
 // keyShareQuery returns a query that locks the rows with the given values, and its list of columns.
 func keyShareQuery(c *lookup.Catalog, t *catalog.Table, cols []catalog.ColumnID, values [][]types.Datum) (query, list string) {
 	list = sqltext.QuoteNames(tabledesc.ColumnNames(t, cols))
-	return fmt.Sprintf("SELECT %s FROM %s WHERE %s FOR KEY SHARE", list, keySource(c, t, "c"), keyFilter(t, cols, values)), list
+	return fmt.Sprintf("SELECT %s FROM %s WHERE %s FOR KEY SHARE", list, keySource(c, t, "c"), keyFilter("c", t, cols, values)), list
 }

@@ -10,11 +10,12 @@ import (
 	"simulacrum/db/sql/schema/internal/lookup"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
 )
 
 // ForeignKey returns an error if a row of t references a missing row.
 func ForeignKey(e *ddl.Statement, t *catalog.Table, f *catalog.ForeignKey) error {
-	return foreignKeyWhere(e, t, f, "true")
+	return foreignKeyOf(e, t, f, nil)
 }
 
 // NewForeignKey is ForeignKey for a key that a user adds or validates. If the user is subject to
@@ -41,8 +42,8 @@ func ForcedPolicies(e *ddl.Statement, t, parent *catalog.Table) bool {
 		user.Has(&parent.Header, catalog.Select) && user.Has(&t.Header, catalog.Select)
 }
 
-// foreignKeyWhere checks the rows of t, under the alias c, for which a condition holds.
-func foreignKeyWhere(e *ddl.Statement, t *catalog.Table, f *catalog.ForeignKey, where string) error {
+// foreignKeyOf checks the rows of t that have one of the keys, or all rows if keys is nil.
+func foreignKeyOf(e *ddl.Statement, t *catalog.Table, f *catalog.ForeignKey, keys [][]types.Datum) error {
 	parent, err := e.Catalog.TableByID(f.RefTable)
 	if err != nil {
 		return err
@@ -53,6 +54,16 @@ func foreignKeyWhere(e *ddl.Statement, t *catalog.Table, f *catalog.ForeignKey, 
 		names = append(names, n)
 		notNull = append(notNull, "c."+n+" IS NOT NULL")
 		equal = append(equal, "c."+n+" = p."+tree.Quote(parent.Column(f.RefColumns[i]).Name))
+	}
+	where := "true"
+	if keys != nil {
+		where = keyFilter("c", t, f.Columns, keys)
+	}
+	// The optimizer would scan a small parent, and so wait for the writers of unrelated rows. A key
+	// may be invalid in another type than its own.
+	sameType := func(a, b catalog.ColumnID) bool { return t.Column(a).Type.SQL() == parent.Column(b).Type.SQL() }
+	if keys != nil && slices.EqualFunc(f.Columns, f.RefColumns, sameType) {
+		equal = append(equal, "("+keyFilter("p", parent, f.RefColumns, keys)+")")
 	}
 	fail := func(values string) error {
 		err := sqlstate.New(sqlstate.ForeignKeyViolation, "insert or update on table %q violates foreign key constraint %q", t.Name, f.Name).
