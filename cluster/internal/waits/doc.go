@@ -5,6 +5,7 @@
 //	round.go       runs the rounds
 //	draw.go        draws a few sessions that compete for locks, or a crowd of them
 //	operations.go  their statements and key-value requests, with the locks that each takes
+//	bystanders.go  draws statements on rows that no other session has written, in tables with constraints
 //	modes.go       the lock modes and their conflicts
 //	schema.go      schema changes and statistics, their stalled commits, and what they leave behind
 //	session.go     runs a session, which commits, rolls back, disconnects or crashes
@@ -19,6 +20,7 @@
 //
 //   - A call returns promptly, unless a chain of conflicting locks leads to a session that is still
 //     at work, or the cluster is recovering from a fault.
+//   - A statement that names its rows by key waits for no other row, not even in its constraints and cascades.
 //   - The locks of a finished, idle or disconnected session, or of a failed gateway, become free in time.
 //   - A deadlock is broken in time. Among table and advisory locks, a request fails only if it is
 //     still in a cycle of holders, and passes a conflicting waiter only to resolve another cycle.

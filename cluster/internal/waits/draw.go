@@ -12,7 +12,7 @@ import (
 // maxPause outlasts the default deadline of a batch, and leaves time for other rounds.
 const maxPause = 80 * time.Second
 
-// drawRound schedules the sessions and faults of a round.
+// drawRound draws the kind of a round, and schedules its sessions and faults.
 func (x *Test) drawRound() {
 	x.round, x.model = round{}, model{bounds: x.bounds}
 	// scale is the longest pause. Some pauses outlast two deadlines of a waiter's batch.
@@ -20,7 +20,7 @@ func (x *Test) drawRound() {
 	scale := oneOf(x, 100*time.Millisecond, 2*time.Second, 2*time.Second, 2*time.Second, 8*time.Second, longest)
 	row, table, advisory := (*Test).rowOperation, (*Test).tableOperation, (*Test).advisoryOperation
 	outagePercent := 12
-	switch n := x.rng.IntN(32); {
+	switch n := x.rng.IntN(35); {
 	case n < 1 || n < 3 && x.crowdOverloads: // a crowd costs as much as several other rounds
 		scale, outagePercent = 2*time.Second, 30
 		x.drawCrowd(scale)
@@ -40,6 +40,8 @@ func (x *Test) drawRound() {
 		scale = x.drawCycle()
 	case n < 28:
 		scale, outagePercent = x.drawSchemaChanges(), 25
+	case n < 31:
+		scale = x.drawBystanders()
 	default:
 		x.log("round of lock requests in a known order")
 		x.drawLockGraph()

@@ -110,13 +110,13 @@ func New(cfg Config) *Test {
 // Progress returns the number of calls so far, and the first violation.
 func (x *Test) Progress() (calls int, violation error) { return x.calls, x.violation }
 
-// Run runs rounds until there is a violation. t must belong to no node.
+// Run creates the tables, and runs rounds until there is a violation. t must belong to no node.
 func (x *Test) Run(t env.Task) {
 	x.require(t, x.failover, "the nodes have not started", func() bool { return len(x.healthyNodes()) == len(x.nodes) })
 	x.requireService(t, x.failover, "the start")
 	setup := x.addSession(0, x.Clients[0])
 	setup.level, setup.ending = serializable, autocommit
-	setup.steps = []step{{operation: operation{sql: initialSchema()}}}
+	setup.steps = []step{{operation: operation{sql: initialSchema() + x.drawRelatedTables()}}}
 	x.recoveredAt = x.sim.Now().Add(x.orphan) // the nodes create the system tables, and spread their leases
 	x.finishRound(t)
 	for x.violation == nil && t.Err() == nil {
