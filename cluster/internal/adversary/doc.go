@@ -10,6 +10,7 @@
 //	overtake.go              a write that passes the command of a range operation
 //	late.go                  late copies of requests, and timestamps ahead of the clock
 //	solo.go                  rounds without contention, in which all copies arrive at one step
+//	stalls.go                limits the moves that stop clients for seconds
 //	model.go                 replays each attempt on the versions that the Raft logs have committed
 //
 // A round draws its keys, calls and moves, and makes only a few moves. All faults then heal, and every

@@ -73,3 +73,9 @@ func (x *Test) Overtake(t env.Task, name string) {
 
 // Reseed changes all further draws.
 func (x *Test) Reseed(seed uint64) { x.rng = rand.New(rand.NewPCG(seed, 0)) }
+
+// Restart makes that move on the first node, at a time when mayStall reports false.
+func (x *Test) Restart(t env.Task) {
+	x.earlierBatches = -int(time.Hour / maxTimePerBatch)
+	x.restart(t, target{node: 1})
+}

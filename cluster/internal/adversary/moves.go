@@ -304,11 +304,6 @@ func (x *Test) faultTime() time.Duration {
 	return x.duration(requestLimit)
 }
 
-// mayStall reports whether a move may stop clients for seconds. Such moves would otherwise fill the run.
-func (x *Test) mayStall() bool {
-	return time.Duration(x.sim.Now()) < maxHold+time.Duration(x.earlierBatches)*maxTimePerBatch
-}
-
 func (x *Test) intercept(_ env.Task, at target) {
 	kind, mode := appendMessage, oneOf(x, nemesis.Drop, nemesis.Hold) // a lagging replica matters to most other moves
 	if x.chance(50) {
@@ -339,10 +334,12 @@ func (x *Test) cut(_ env.Task, at target) {
 	}
 }
 
+// restart kills a node, with or without a power loss, and starts it again.
 func (x *Test) restart(t env.Task, at target) {
-	if !x.mayStall() {
+	if !x.affords(x.restarts) {
 		return
 	}
+	x.restarts.use(x.sim.Now())
 	name := x.machine(x.nodeNear(at)).Name()
 	if x.chance(50) {
 		_ = t.Sleep(x.duration(20 * time.Millisecond))

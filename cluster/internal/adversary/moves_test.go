@@ -170,3 +170,20 @@ func TestOvertakenChangeIsRejected(t *testing.T) {
 		}
 	})
 }
+
+func TestRestartsHaveAQuotaOfTheirOwn(t *testing.T) {
+	onIdleCluster(t, func(task env.Task, x *adversary.Test) {
+		// The second restart comes within the quota's interval, and the third after it.
+		for i, want := range []int{1, 1, 2} {
+			x.Restart(task)
+			_ = task.Sleep(7 * time.Second)
+			deaths := 0
+			for _, n := range x.Cluster.(*cluster.Cluster).Nodes() {
+				deaths += len(n.Deaths())
+			}
+			if deaths != want {
+				t.Errorf("%d exits after move %d, want %d", deaths, i+1, want)
+			}
+		}
+	})
+}

@@ -16,7 +16,7 @@ const maxOperationsPerCut = 3
 // cutPowerBetweenBatches runs operations on the target's range until some node loses power between
 // two batches.
 func (x *Test) cutPowerBetweenBatches(t env.Task, at target) {
-	if x.wantsPowerCut || !x.mayStall() {
+	if x.wantsPowerCut || !x.affords(x.powerCuts) {
 		return
 	}
 	x.wantsPowerCut = true
@@ -37,6 +37,7 @@ func (x *Test) maybeCutPower(p *sim.Proc, probe env.Probe, _ int64) {
 		return
 	}
 	x.wantsPowerCut = false
+	x.powerCuts.use(x.sim.Now())
 	name := p.Machine().Name()
 	x.log("%s loses power between two batches", name)
 	x.Cluster.PowerLoss([]string{name})

@@ -65,8 +65,6 @@ const (
 	stallLimit = 40 * time.Second
 	// timePerBatch paces the rounds, so that a run without slow moves does not take much longer than others.
 	timePerBatch = 5 * time.Millisecond
-	// maxTimePerBatch is the average above which moves are kept short.
-	maxTimePerBatch = 40 * time.Millisecond
 	// maxLogged is the number of steps that an error lists.
 	maxLogged = 150
 )
@@ -89,9 +87,11 @@ type Test struct {
 	waitsOf        map[string]int     // by operation; looked up only
 	wantsPowerCut  bool               // see cutPowerBetweenBatches
 	rounds         int
-	earlierBatches int // of all rounds before this one
+	stopping       map[*sim.Proc]*server.Server // see readDuringStop; looked up only
+	earlierBatches int                          // of all rounds before this one
 	lastValue      int64
 	steps          []step
+	quotas
 	round
 }
 
@@ -135,6 +135,7 @@ func New(cfg Config) *Test {
 	s := cfg.Cluster.Sim()
 	x := &Test{Config: cfg, sim: s, rng: s.Rand("adversary"), visits: map[point]int{}, waitsOf: map[string]int{}, wrapped: make([]*server.Server, len(cfg.Machines))}
 	x.seriesAt = map[point][][]move{}
+	x.stopping = map[*sim.Proc]*server.Server{}
 	x.model = newModel(cfg.Commits.CommitTimestamp)
 	cfg.Commits.ObserveVersions(func(key keys.Key, ts hlc.Timestamp, writer kv.TxnID, value history.Value) {
 		n, _ := value.Int() // 0 for a deletion
@@ -154,6 +155,7 @@ func New(cfg Config) *Test {
 		if strings.HasPrefix(name, interruptedTask) {
 			x.countWait()
 		}
+		x.readDuringStop(p, name)
 		x.atWait(p, otherWait, name)
 	})
 	s.OnProbe(func(p *sim.Proc, name env.Probe, _ int64) { x.atWait(p, probe, string(name)) })
@@ -187,7 +189,8 @@ func (x *Test) Round(t env.Task, withFaults bool) (batches int, err error) {
 			}
 		})
 	}
-	if err == nil && x.lagged && x.mayStall() {
+	if err == nil && x.lagged && x.affords(x.catchUps) {
+		x.catchUps.use(x.sim.Now())
 		err = x.awaitReplicas(t)
 	}
 	if err = cmp.Or(x.model.check(horizon), err); err != nil {

@@ -1,11 +1,13 @@
 package adversary
 
 import (
+	"strings"
+
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
-	"simulacrum/db/server"
 	"simulacrum/nemesis"
+	"simulacrum/sim"
 	"simulacrum/sim/env"
 )
 
@@ -38,14 +40,16 @@ func (x *Test) stallDisksOf(node kv.NodeID) nemesis.Effect {
 // prolong the stop, and an impatient operator may repeat the request.
 func (x *Test) shutDown(t env.Task, at target) {
 	node := x.nodeNear(at)
-	if !x.mayStall() || x.Cluster.ServerOf(node) == nil {
+	if !x.affords(x.stops) || x.Cluster.ServerOf(node) == nil {
 		return
 	}
+	x.stops.use(x.sim.Now())
 	name, process := x.machine(node).Name(), x.machine(node).Proc()
+	x.stopping[process] = x.Cluster.ServerOf(node)
+	defer delete(x.stopping, process)
 	if x.chance(50) {
 		x.healAfter(x.duration(requestLimit), x.stallDisksOf(node).Heal)
 	}
-	x.spawnOn(node, x.readReplicasUntilExit)
 	for requests := 1 + x.rng.IntN(3); requests > 0 && process.Alive(); requests-- {
 		oneOf(x, x.Cluster.Drain, x.Cluster.Stop)(name)
 		_ = t.Sleep(x.duration(requestLimit))
@@ -57,13 +61,16 @@ func (x *Test) shutDown(t env.Task, at target) {
 	x.healAfter(x.duration(maxHold/4), func() { x.Cluster.Start(name) })
 }
 
-// readReplicasUntilExit stands for the background tasks of a node, which may wake at any point of a
-// stop and read their stores. The real ones run too seldom to meet one.
-func (x *Test) readReplicasUntilExit(t env.Task, s *server.Server) {
-	for pause := holdPoll; t.Sleep(pause) == nil; pause += pause / 4 {
-		s.VisitReplicas(func(r *replica.Replica) bool {
-			_, _ = r.StoredState() // it must not panic
-			return true
-		})
+// readDuringStop is called at each wait of a process, and reads all replicas if the wait is a step of
+// a graceful stop. It stands for the node's background tasks, which may run between any two such steps
+// and read their stores. The real ones run too seldom to meet one.
+func (x *Test) readDuringStop(p *sim.Proc, wait string) {
+	s := x.stopping[p]
+	if s == nil || !strings.HasPrefix(wait, "stop/") && !strings.HasPrefix(wait, "drain/") {
+		return
 	}
+	s.VisitReplicas(func(r *replica.Replica) bool {
+		_, _ = r.StoredState() // it must not panic
+		return true
+	})
 }
