@@ -100,6 +100,7 @@ func (r *evalHistory) run(rng *rand.Rand) {
 		{6, r.sendInTxn}, {7, r.sendEnd}, {4, r.sendPlain}, {2, r.sendToFollower}, {3, r.sendAgain}, {2, r.sendHeartbeat}, {2, r.sendRefresh},
 		{3, r.sendPush}, {2, r.sendRecovery}, {3, r.sendResolve}, {3, r.pushIntent}, {1, r.sendGC}, {1, r.sendBulk},
 		{4, r.tick}, {4, r.disturb}, {2, r.begin}, {2, r.move}, {1, r.rollback}, {1, r.retry}, {1, r.beginWithRecord},
+		{1, r.abandonBatch}, {2, r.sendFence},
 	})
 	for n := 4 + rng.IntN(6<<rng.IntN(5)); n > 0 && r.err == nil; n-- {
 		mix[rng.IntN(len(mix))]()

@@ -29,3 +29,17 @@ func TestEvaluationNoticesWrongResults(t *testing.T) {
 		}
 	}
 }
+
+// A fence reports an intent that a late write has moved. Without that, its transaction would commit below it.
+func TestEvaluationNoticesFenceThatMissesMovedIntent(t *testing.T) {
+	soak.Slow(t)
+	x := &Evaluation{tamper: func(ba *kv.BatchRequest, r *batcheval.Result) {
+		m := ba.Requests[0].Method()
+		if ba.Txn != nil && (m == kv.ResolveIntent || m == kv.ResolveIntentRange) {
+			r.Txn.WriteTS = ba.Txn.WriteTS
+		}
+	}}
+	if err := firstMismatch(t, x, 400); err == nil || !strings.Contains(err.Error(), "the response has") {
+		t.Errorf("got %v, want a mismatch in the transaction of a response", err)
+	}
+}

@@ -19,6 +19,7 @@ const (
 	commitEvent  eventKind = "commit"
 	abortEvent   eventKind = "abort"
 	leaseEvent   eventKind = "lease change"
+	fenceEvent   eventKind = "fence"
 )
 
 type txnEvent struct {
@@ -75,6 +76,35 @@ func (r *evalHistory) retry() {
 	n := r.draw(len(r.txns), "txn")
 	r.restartTxn(n)
 	r.events = append(r.events, txnEvent{retryEvent, r.txns[n].ID})
+}
+
+// abandonBatch rolls back a batch that has not arrived. It may arrive at any later time.
+func (r *evalHistory) abandonBatch() {
+	n := r.draw(len(r.txns), "txn")
+	t, first := r.txns[n], r.seqs[n]+1
+	ba := r.txnBatch(n, 1+r.draw(2, "requests"))
+	ba.Txn = t.Clone()
+	ba.Txn.Status, ba.Txn.Sequence = kv.Pending, r.seqs[n]
+	r.sent = append(r.sent, ba)
+	if first <= r.seqs[n] {
+		t.IgnoredSeqs = kv.AddIgnored(t.IgnoredSeqs, kv.SeqRange{Start: first, End: r.seqs[n]})
+		r.log("txn %d abandons the writes from %d to %d", t.ID[0], first, r.seqs[n])
+	}
+}
+
+// sendFence lets a transaction protect its intents from the writes that it has rolled back, as its
+// coordinator does before the commit.
+func (r *evalHistory) sendFence() {
+	n := r.draw(len(r.txns), "txn")
+	u := kv.LockUpdate{Txn: r.txns[n].TxnMeta, Status: kv.Pending, Span: keys.Span{Key: r.key()}}
+	u.Txn.WriteTS = hlc.Timestamp{}
+	if r.chance(2) {
+		u.Span = r.span
+	}
+	ba := batchOf(kv.ResolveRequest(u, false))
+	ba.MaxKeys = int64(r.draw(3, "keys"))
+	r.events = append(r.events, txnEvent{fenceEvent, u.Txn.ID})
+	r.sendAs(n, ba)
 }
 
 // beginWithRecord begins a transaction that writes its record no later than its first lock. If the

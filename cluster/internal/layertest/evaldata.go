@@ -166,10 +166,17 @@ func (p *prediction) queryIntent(q *kv.QueryIntentRequest) (kv.Response, *kv.Err
 }
 
 // resolve applies u to the named keys and to the abort span, and returns the number of changed keys.
+// A pending update by the transaction itself is a fence.
 func (p *prediction) resolve(u kv.LockUpdate, names []string, poison bool) (changed int64) {
+	isFence := u.Status == kv.Pending && idOf(p.txn) == u.Txn.ID[0]
 	for _, name := range names {
 		before := p.data[name].clone()
-		if p.data[name].resolve(u); !before.equal(p.data[name]) {
+		p.data[name].resolve(u)
+		if isFence {
+			// An abandoned write may have moved the intent already, and the commit must not be below it.
+			p.txn.WriteTS = p.txn.WriteTS.Forward(p.data[name].fence(p.txn))
+		}
+		if !before.equal(p.data[name]) {
 			changed++
 		}
 		u.Span = keys.Span{Key: keys.Key(name)}

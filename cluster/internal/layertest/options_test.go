@@ -85,7 +85,7 @@ func expectEveryMethod(r *inputRecorder) {
 		}
 	}
 	for _, m := range []kv.Method{kv.Get, kv.Put, kv.EndTxn, kv.HeartbeatTxn, kv.PushTxn, kv.ResolveIntent} {
-		for _, event := range []eventKind{retryEvent, stagingEvent, commitEvent, abortEvent, leaseEvent} {
+		for _, event := range []eventKind{retryEvent, stagingEvent, commitEvent, abortEvent, leaseEvent, fenceEvent} {
 			r.expect(lateCopy(m, event))
 		}
 	}
