@@ -97,6 +97,9 @@ func TestDiffAndRenewal(t *testing.T) {
 
 	edit(t, "scenarios/files/reads.toml", "reads", "other reads")
 	expect(t, "", 0, "1 of 2 scenarios", "rows.go:18: spill")
+	// The nemesis has no counters, so any change of its code concerns all scenarios.
+	edit(t, "nemesis/faults.go", "return 1", "return 2")
+	expect(t, "", 0, "2 of 2 scenarios")
 	edit(t, rowsFile, "limit = 100", "limit = 1")
 	expect(t, "-diff HEAD", 0, "2 of 2 scenarios", "no counters db/rows/rows.go:4", "to sweep: writes,reads")
 }

@@ -11,7 +11,8 @@
 // Open measures a scenario again after a change of
 //
 //   - the scenario's file;
-//   - a function that it executed in db, workloads, cluster, nemesis or scenarios;
+//   - a function that it executed in db, workloads, cluster or scenarios;
+//   - any code of nemesis;
 //   - the data of a package in which it executed a function: constants, variables, embedded files
 //     such as grammars and SQL scripts, and the set of exported methods and init functions, which
 //     can run without any change of a caller.

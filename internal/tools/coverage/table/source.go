@@ -2,6 +2,7 @@ package table
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -23,8 +24,12 @@ import (
 // Command is the package that runs scenarios.
 const Command = "./cmd/simulate"
 
-// trackedFolders hold the code that decides what a scenario executes.
-var trackedFolders = []string{"db", "workloads", "cluster", "nemesis", "scenarios"}
+// trackedFolders hold the code that decides what a scenario executes. They get counters.
+var trackedFolders = []string{"db", "workloads", "cluster", "scenarios"}
+
+// faultFolder decides that too, but counters there would make the build compile all of simtest again.
+// Nearly every scenario has faults, so all its code counts as data of the packages that import it.
+const faultFolder = "nemesis"
 
 // catalogPackage lists the scenarios. It gets no counters, or a change of the list would make all
 // rows stale.
@@ -104,7 +109,7 @@ func listPackages(root string) (packages []listedPackage, err error) {
 	return packages, nil
 }
 
-// readTree parses and hashes the tracked packages of the module at root.
+// readTree parses the tracked packages of the module at root, and hashes all that rows depend on.
 func readTree(root string) (*tree, error) {
 	packages, err := listPackages(root)
 	if err != nil {
@@ -125,6 +130,11 @@ func readTree(root string) (*tree, error) {
 			return nil, err
 		}
 		top, _, _ := strings.Cut(dir, "/")
+		if top == faultFolder {
+			if err := hashCode(root, dir, p.GoFiles, &data); err != nil {
+				return nil, err
+			}
+		}
 		if !slices.Contains(trackedFolders, top) {
 			inherited[p.ImportPath] = digestOf(data.Bytes())
 			continue
@@ -152,6 +162,22 @@ func readTree(root string) (*tree, error) {
 	}
 	t.digest = digestOf(fmt.Append(all, t.data, t.scenarios))
 	return t, nil
+}
+
+// hashCode writes the digests of all declarations in a package's files to data.
+func hashCode(root, dir string, names []string, data io.Writer) error {
+	for _, name := range names {
+		file := path.Join(dir, name)
+		text, readErr := os.ReadFile(filepath.Join(root, file))
+		functions, err := parseFile(file, text, data)
+		if err := cmp.Or(readErr, err); err != nil {
+			return err
+		}
+		for _, f := range functions {
+			fmt.Fprintln(data, f.digest)
+		}
+	}
+	return nil
 }
 
 // readEmbedded writes a package's embedded files to data, except those that are single scenarios.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"fake/db/rows"
-	_ "fake/scenarios"
+	"fake/scenarios"
 )
 
 func main() {
@@ -27,6 +27,7 @@ func main() {
 		return
 	}
 	os.MkdirAll(*out, 0o777)
+	scenarios.Faults()
 	first, last := *seed, *seed
 	fmt.Sscanf(*seeds, "%d-%d", &first, &last)
 	runs := func(name string) bool { return *scenario == "all" || strings.Contains(*scenario, name) }
