@@ -1,10 +1,12 @@
 package scenarios
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
@@ -73,5 +75,53 @@ topology = {ranges = 1, replicas = 1, region = [{name = "us-east", zones = ["a"]
 		if v.Valid != checker.OK {
 			t.Error(v)
 		}
+	}
+}
+
+// The workload stalls its clients for the duration of a descriptor lease. That is no failure to recover.
+func TestConflictDoesNotSpanHealing(t *testing.T) {
+	soak.Slow(t)
+	t.Parallel()
+	const lease = 5 * time.Second
+	// stallBegins runs the workload with faults that heal at a given time.
+	stallBegins := func(healing time.Duration) time.Duration {
+		s, err := Parse(fmt.Sprintf(`
+name = "conflict"
+duration = "%v"
+settle = "5m"
+workload = {name = "replay", think = "400ms", client-timeout = "60s", replay = {steps = true, changers = 1, distributed = -1}}
+faults = {families = [], from = "1s", to = "%[1]v"}
+checks.liveness = "3s"
+knobs = {perturb = false, set = {"sql.online" = 1, "sql.lease" = "%v"}}
+topology = {ranges = 1, replicas = 1, region = [{name = "us-east", zones = ["a"], nodes = 1, clients = 3}]}
+`, healing, lease))
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := s.Resolve(1, server.Knobs(), server.Probes())
+		if err != nil {
+			t.Fatal(err)
+		}
+		res, err := Run(r, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, v := range res.Verdicts {
+			if v.Valid != checker.OK {
+				t.Errorf("healing at %v: %v", healing, v)
+			}
+		}
+		for _, op := range res.History.Ops {
+			if time.Duration(op.Return-op.Call) > lease {
+				return time.Duration(op.Call)
+			}
+		}
+		t.Fatalf("healing at %v: no transaction has waited for a lease", healing)
+		return 0
+	}
+	// Up to the stall, the second run equals the first.
+	healing := (stallBegins(2*time.Second) + time.Second/2).Truncate(time.Millisecond)
+	if begins := stallBegins(healing); begins < healing {
+		t.Errorf("the stall begins at %v, before the healing at %v", begins, healing)
 	}
 }

@@ -45,11 +45,13 @@ func (d *Database) DelayBackfills(delay func() time.Duration) {
 	})
 }
 
-// OutwaitsLeases reports whether a descriptor lease expires long before the client's time-out.
-func (d *Database) OutwaitsLeases(c *driver.Client) bool {
+// LeaseWait returns a time within which a descriptor lease certainly expires, and whether the client's
+// time-out is longer.
+func (d *Database) LeaseWait(c *driver.Client) (wait time.Duration, ok bool) {
 	knobs := lease.Knobs()
 	i := slices.IndexFunc(knobs, func(k *env.Knob) bool { return k.Name == "sql.lease" })
-	return 2*env.Duration(c.KV.(*cluster.SQLSession).Env(), knobs[i]) < d.timeout
+	wait = 2 * env.Duration(c.KV.(*cluster.SQLSession).Env(), knobs[i])
+	return wait, wait < d.timeout
 }
 
 // describeStep returns the direction of a job, the lowest state of its columns and indexes, and the

@@ -54,6 +54,9 @@ type Client struct {
 	Events func() uint64
 	// Done says that the client should stop after its present operation.
 	Done func() bool
+	// HealsAt is when the last fault ends, on the clock of Now. The first requests after that show
+	// whether the system has recovered, so the workload must not delay them itself.
+	HealsAt int64
 	// Region is the number of the client's region among Regions, from 0. Without Regions it is not known.
 	Region, Regions int
 

@@ -22,14 +22,16 @@ const (
 
 // leaseTimer is an optional part of a Database.
 type leaseTimer interface {
-	// OutwaitsLeases reports whether a descriptor lease expires long before the client's time-out.
-	OutwaitsLeases(c *driver.Client) bool
+	// LeaseWait returns a time within which a descriptor lease certainly expires, and whether the client's
+	// time-out is longer.
+	LeaseWait(c *driver.Client) (wait time.Duration, ok bool)
 }
 
 // runsPairs reports whether two changes of a table can overlap. Table locks prevent that.
 func (w *Workload) runsPairs() bool { return !w.locksTables && w.writers() > 0 }
 
-// runPairs runs the pairs that precede the next trial. It returns false if a fault ended one.
+// runPairs runs the pairs that precede the next trial, and sometimes a conflict. It returns false if a
+// fault ended one.
 func (c *client) runPairs() bool {
 	// The first trial starts at once, so that its writes meet the faults at the start of the run.
 	if !c.runsPairs() || c.trials == 0 {
@@ -47,10 +49,18 @@ func (c *client) runPairs() bool {
 	}
 	// A conflict stalls the clients for the duration of a lease, so there is only one in each round of trials.
 	timer, ok := c.db.(leaseTimer)
-	if ok && timer.OutwaitsLeases(c.Client) && c.trials%trialsPerSeed == trialsPerSeed-1 {
-		return c.runConflict()
+	if !ok || c.trials%trialsPerSeed != trialsPerSeed-1 {
+		return true
 	}
-	return true
+	wait, ok := timer.LeaseWait(c.Client)
+	if !ok {
+		return true
+	}
+	// If the faults healed during the stall, the check liveness would take it for a slow recovery.
+	if left := time.Duration(c.HealsAt - c.Now()); 0 < left && left < wait {
+		c.task.Sleep(left)
+	}
+	return c.runConflict()
 }
 
 // createPair creates the table of a pair, and reports whether it has. The next trial drops it.
