@@ -62,6 +62,23 @@ func TestJobIsAdoptedDuringClaim(t *testing.T) {
 	s.expect(status, "status\n  succeeded\n")
 }
 
+// The job that removes a dropped table is due only much later, so the first node plans a long pause.
+// A job that begins just after that node has read the jobs must still be adopted.
+func TestJobIsAdoptedSoonAfterAnotherChange(t *testing.T) {
+	w := sqltest.With(t, 3, map[string]int64{"sql.online": 1, "sql.lease": int64(10 * time.Minute)})
+	s := openSession(t, w, 0)
+	s.run("CREATE TABLE t (k INT PRIMARY KEY, v INT); CREATE TABLE dropped (k INT)")
+	w.Sleep(10 * time.Second)
+	s.run("DROP TABLE dropped")
+	s.run("SELECT * FROM t")
+	openSession(t, w, 2).holdLease()
+	openSession(t, w, 2).start("CREATE INDEX i ON t (v)")
+	w.Sleep(time.Second)
+	w.Cluster.Crash("n3")
+	w.Sleep(30 * time.Second)
+	w.ExpectProbes(jobs.ProbeAdopted)
+}
+
 // A gateway dies in a schema change, with intents on the turn and on the catalog's version. The
 // next change must wait for its turn before it uses its claim: an intent on the claim would block
 // the lease renewals that push the first intent out of the way of statements.

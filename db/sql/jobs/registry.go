@@ -49,6 +49,9 @@ type Registry struct {
 	cfg     Config
 	running []*worker
 	adopter env.Task // nil while the cluster has no unfinished jobs
+	// stale is set if Watch was called since the adopter began to read the jobs. Wake alone would
+	// be lost while the adopter reads or sleeps.
+	stale bool
 }
 
 // worker is a job that runs on this node.
@@ -69,16 +72,19 @@ func (r *Registry) worker(id int64) *worker {
 
 // Watch adopts jobs whose holders have stopped sending heartbeats, for as long as any job is
 // unfinished. A node calls it when it first leases descriptors, and after each schema change.
+// Each call is followed by a new read of the jobs.
 func (r *Registry) Watch() {
 	if r.adopter != nil {
+		r.stale = true
 		r.adopter.Wake()
 		return
 	}
 	r.adopter = r.cfg.Env.Go("sql: watch jobs", func(t env.Task) {
 		defer func() { r.adopter = nil }()
 		for t.Err() == nil {
+			r.stale = false
 			orphans, next, err := schema.Unfinished(t, r.cfg.DB, r.cfg.Clock)
-			if err == nil && len(orphans) == 0 && next == 0 {
+			if err == nil && len(orphans) == 0 && next == 0 && !r.stale {
 				return
 			}
 			for _, id := range orphans {
@@ -90,7 +96,7 @@ func (r *Registry) Watch() {
 			if t.Sleep(schema.BeatEvery) != nil {
 				return
 			}
-			if next -= schema.BeatEvery; next > 0 {
+			if next -= schema.BeatEvery; next > 0 && !r.stale {
 				t.Park("sql: watch jobs", next)
 			}
 		}
