@@ -168,6 +168,9 @@ func (tr transport) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout 
 		x.noteInterruptedWait(period{sent, x.sim.Now()}, ba.LockTimeout, br.Err)
 	}
 	if err == nil && br.Err == nil {
+		if x.WeakLevels && ba.LockTimeout > 0 && ba.ReadsOnly() && !ba.Locks() {
+			x.noteAnsweredRead(period{sent, x.sim.Now()}, ba.LockTimeout)
+		}
 		x.watchCatalog(ba, br)
 		x.watchTimestamp(br.Txn, tr.clock)
 	}

@@ -15,7 +15,7 @@ type call struct {
 	began sim.Time
 	// checkAt is when the model looks at the call again.
 	checkAt sim.Time
-	// timerRestartedAt is when its request was last sent again with a new timer for lock_timeout.
+	// timerRestartedAt is when it last sent a request with a new timer for lock_timeout.
 	timerRestartedAt sim.Time
 }
 
@@ -221,15 +221,33 @@ func (m *model) noteInterruptedWait(attempt period, lockTimeout time.Duration, e
 	// An immediate refusal is due to a stale cache, and interrupts no wait.
 	redirected := err.Refused() && attempt.to.Sub(attempt.from) > resolveTime
 	for _, p := range m.states {
-		// A resent request may carry only the remainder of its session's time-out.
-		mayBeSender := p.pending != nil && p.pending.began <= attempt.from && p.lockTimeout >= lockTimeout
 		// At a batch's deadline, the gateway does not know how long it has waited for the current lock. It
 		// deducts the elapsed time only from a time-out that might otherwise never expire.
 		resentInFull := err.Kind == kv.Timeout && p.lockTimeout == lockTimeout && 2*lockTimeout <= batchDeadlineFactor*m.request
-		if mayBeSender && (redirected || resentInFull) {
+		if p.mayHaveSent(attempt, lockTimeout) && (redirected || resentInFull) {
 			p.pending.timerRestartedAt = attempt.to
 		}
 	}
+}
+
+// noteAnsweredRead records that a read with a lock timeout has succeeded. Among weak levels, a
+// serializable statement reads a row before it locks it. A weak reader can end the wait of that
+// read by pushing the writer, and the lock request then has a timer of its own.
+func (m *model) noteAnsweredRead(attempt period, lockTimeout time.Duration) {
+	if attempt.to.Sub(attempt.from) <= resolveTime {
+		return
+	}
+	for _, p := range m.states {
+		if p.mayHaveSent(attempt, lockTimeout) {
+			p.pending.timerRestartedAt = attempt.to
+		}
+	}
+}
+
+// mayHaveSent reports whether an attempt may belong to the pending call of p. A resent request may
+// carry only the remainder of its session's time-out.
+func (p *sessionState) mayHaveSent(attempt period, lockTimeout time.Duration) bool {
+	return p.pending != nil && p.pending.began <= attempt.from && p.lockTimeout >= lockTimeout
 }
 
 // hasRival reports whether another session has asked for a lock that conflicts with the pending call of p.

@@ -149,6 +149,29 @@ func TestResentRequestRestartsLockTimeout(t *testing.T) {
 	}
 }
 
+// In each case, a read is answered 4 s after the start of a call whose lock_timeout is 5 s.
+func TestLockAfterBlockedReadHasItsOwnTimeout(t *testing.T) {
+	for _, c := range []struct {
+		name        string
+		sent        int
+		readTimeout time.Duration
+		deadline    int
+	}{
+		{"the read has waited", 0, 5 * time.Second, 10},
+		{"the read has not waited", 4, 5 * time.Second, 6},
+		{"the read of another session", 0, 6 * time.Second, 6},
+	} {
+		m := newModel()
+		addHolder(m, 0, 30)
+		waiter := addWaiter(m, 0)
+		waiter.lockTimeout = 5 * time.Second
+		m.noteAnsweredRead(period{seconds(c.sent), seconds(4)}, c.readTimeout)
+		if got, _ := m.deadline(waiter); got != seconds(c.deadline) {
+			t.Errorf("%s: got the deadline %s, want %d s", c.name, got, c.deadline)
+		}
+	}
+}
+
 func TestOvertakingIsReported(t *testing.T) {
 	for _, c := range []struct {
 		name             string
