@@ -2,11 +2,12 @@
 
 BASE ?= HEAD
 SEEDS ?= 1-3
+BUDGET ?= 5m
 
-.PHONY: help install quick short test soak fmt vet sweep mutants rename ci nightly
+.PHONY: help install quick short test soak fmt vet sweep mutants unnoticed rename ci nightly
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-8s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-9s %s\n", $$1, $$2 }' Makefile
 
 install: ## install simulate
 	go install ./cmd/simulate
@@ -35,6 +36,9 @@ sweep: ## run all scenarios (SEEDS=1-3)
 
 mutants: ## check that the database's mutants still apply and compile
 	for dir in patches bugs upgrades; do go run ./internal/tools/mutants -dir internal/tools/mutants/$$dir -check || exit; done
+
+unnoticed: ## list the changed conditions that no test notices (BASE=main, BUDGET=5m)
+	@go run ./internal/tools/mutants -auto -conditions -diff '$(BASE)' -budget '$(BUDGET)'
 
 rename: ## change the module's path (MODULE=HOST/PATH)
 	@go run ./internal/tools/rename -- "$$MODULE"

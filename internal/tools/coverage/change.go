@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -57,7 +58,7 @@ func (c *command) readChange() (change, error) {
 		return change{}, fmt.Errorf("%s contains no unified diff, such as git diff prints", c.diff)
 	}
 	forward, forwardErr := patch.Edits(files, ".")
-	backward, backwardErr := patch.Edits(reversed(files), ".")
+	backward, backwardErr := patch.Edits(patch.Reversed(files), ".")
 	// A hunk with context on only one side can apply both ways. The direction that matches more
 	// lines of the tree is the right one.
 	switch {
@@ -76,30 +77,13 @@ func matchedLines(edits []patch.Edit) (n int) {
 	return n
 }
 
-func reversed(files []patch.FileDiff) (undo []patch.FileDiff) {
-	for _, d := range files {
-		undo = append(undo, d.Reverse())
-	}
-	return undo
-}
-
 // changeSince returns the difference between a revision and the working tree, with untracked files.
 func changeSince(revision string) (change, error) {
-	text, err := gitDiff(revision)
-	if err != nil {
-		return change{}, fmt.Errorf("-diff names no file, and %w", err)
+	edits, err := databaseTree.EditsSince(revision)
+	if errors.Is(err, patch.ErrNoCommit) {
+		err = fmt.Errorf("-diff names no file, and %w", err)
 	}
-	files, parseErr := patch.Parse("git diff", text)
-	edits, editsErr := patch.Edits(reversed(files), ".")
-	untracked, err := untrackedFiles()
-	for _, file := range untracked {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			return change{}, err
-		}
-		edits = append(edits, patch.Edit{File: file, Line: 1, Old: slices.Collect(strings.Lines(string(text)))})
-	}
-	return change{edits: edits}, cmp.Or(parseErr, editsErr, err)
+	return change{edits: edits}, err
 }
 
 // reportChange prints who executes the lines of -diff, and sweeps the chosen scenarios for -budget.

@@ -14,6 +14,7 @@ import (
 
 	"simulacrum/internal/status"
 	"simulacrum/internal/tools/coverage/table"
+	"simulacrum/internal/tools/patch"
 	"simulacrum/simtest/cli/flags"
 )
 
@@ -66,7 +67,7 @@ func run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 		return code
 	}
 	fmt.Fprintln(stderr, "coverage:", err)
-	if errors.As(err, new(usageError)) || errors.Is(err, table.ErrSelection) {
+	if errors.As(err, new(usageError)) || errors.Is(err, table.ErrSelection) || errors.Is(err, patch.ErrNoCommit) {
 		return 2
 	}
 	return 1
@@ -122,29 +123,21 @@ func (c *command) execute(f *flag.FlagSet) (code int, err error) {
 	return c.reportFigures()
 }
 
-// gitDiff returns the difference between a revision and the working tree in db, regardless of the
-// user's configuration.
-func gitDiff(revision string, flags ...string) (string, error) {
-	if _, err := table.Output(".", "git", "rev-parse", "--verify", "--end-of-options", revision+"^{commit}"); err != nil {
-		return "", usageError{fmt.Errorf("%q is not a commit of this repository", revision)}
-	}
-	args := []string{"diff", "--no-color", "--no-ext-diff", "--relative", "--src-prefix=a/", "--dst-prefix=b/", "--find-renames", "-l0"}
-	out, err := table.Output(".", "git", slices.Concat(args, flags, []string{revision, "--", "db"})...)
-	return string(out), err
-}
+// databaseTree is the part of the working tree whose changes the command reports.
+var databaseTree = patch.WorkTree{Root: ".", Pathspec: "db"}
 
 // untrackedFiles returns the database's files that git diff leaves out because they were never added.
 func untrackedFiles() ([]string, error) {
-	out, err := table.Output(".", "git", "ls-files", "-z", "--others", "--exclude-standard", "db")
-	return databaseFiles(string(out)), err
+	files, err := databaseTree.Untracked()
+	return databaseFiles(files), err
 }
 
 // changedFiles returns the database's files that git diff lists with the given flags.
 func changedFiles(revision string, flags ...string) ([]string, error) {
-	out, err := gitDiff(revision, append(flags, "--name-only", "-z")...)
-	return databaseFiles(out), err
+	out, err := databaseTree.Diff(revision, append(flags, "--name-only", "-z")...)
+	return databaseFiles(strings.Split(out, "\x00")), err
 }
 
-func databaseFiles(names string) []string {
-	return slices.DeleteFunc(strings.Split(names, "\x00"), func(file string) bool { return !table.InDatabase(file) })
+func databaseFiles(files []string) []string {
+	return slices.DeleteFunc(files, func(file string) bool { return !table.InDatabase(file) })
 }

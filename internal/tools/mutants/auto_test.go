@@ -204,12 +204,16 @@ func TestHangOnBusyMachine(t *testing.T) {
 
 func TestAutoUsage(t *testing.T) {
 	for args, want := range map[string]string{
-		"-auto -sample 1":                            "-package",
-		"-auto -package rules":                       "-sample",
-		"-auto -package rules -sample 1 -dir d":      "-dir",
-		"-auto -package ../x -sample 1":              "folder of the module",
-		"-auto -package rules -sample 1 -tests ../x": "folder of the module",
-		"-dir d -sample 1":                           "-auto",
+		"-auto -sample 1":                                "-package",
+		"-auto -package rules":                           "-sample",
+		"-auto -package rules -sample 1 -dir d":          "-dir",
+		"-auto -package ../x -sample 1":                  "folder of the module",
+		"-auto -package rules -sample 1 -tests ../x":     "folder of the module",
+		"-auto -conditions":                              "-package",
+		"-auto -conditions -package rules -scenario all": "-scenario cannot",
+		"-auto -package rules -sample 1 -diff main":      "-diff needs",
+		"-conditions -diff main":                         "-auto",
+		"-dir d -sample 1":                               "-auto",
 	} {
 		var out, errs bytes.Buffer
 		if code := run(strings.Fields(args), &out, &errs); code != 2 || !strings.Contains(errs.String(), want) {

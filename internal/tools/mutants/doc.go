@@ -84,6 +84,19 @@
 // of heap counts as a crash. A survivor that was never executed lacks a test or a scenario. Any other
 // lacks a check, or changes no behaviour. The patches are written to the folder auto below -out.
 //
+// # Conditions that no test notices
+//
+//	go run ./internal/tools/mutants -auto -conditions [-diff main] [-package nemesis] [-sample 60] [-budget 5m]
+//
+// makes each condition of an if or a case always true, and then never true, and prints the cases in
+// which all tests pass. It takes the lines that have changed since the commit of -diff, the packages of
+// -package, or what is in both. Plain checks of errors are left out. It works for any package, since
+// it runs no sweeps. The tests of the mutated packages come first, and then those of -tests or else of
+// the direct importers. -budget is the processor time of all tests together, without their builds.
+//
+// If no test takes the other branch of a condition, the tests lack an input. Otherwise they lack an
+// assertion, or the condition changes no result.
+//
 // # Measuring -search and -explain
 //
 //	go run ./internal/tools/mutants -dir internal/tools/mutants/tinyraft/bugs -pkg ./internal/tools/mutants/tinyraft -search -blocks 10 -seeds 1600 -budget 45s -jobs 1

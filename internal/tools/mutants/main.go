@@ -66,7 +66,9 @@ func run(args []string, stdout, stderr io.Writer) int {
 		c.Progress = stderr
 	}
 	code, err := 0, c.prepare(f, auto)
-	if err == nil && auto {
+	if err == nil && c.Conditions {
+		code, err = measureConditions(c, only, stdout)
+	} else if err == nil && auto {
 		code, err = measureAuto(c, only, stdout)
 	} else if err == nil && c.Contributions {
 		err = reportContributions(c, fields(dir), stdout)
@@ -83,16 +85,18 @@ func run(args []string, stdout, stderr io.Writer) int {
 func (c *Config) addAutoFlags(f *flag.FlagSet) {
 	list := func(to *[]string) func(string) error {
 		return func(s string) error {
-			*to = fields(s)
+			*to = append([]string{}, fields(s)...) // not nil, since an empty -tests differs from none
 			return nil
 		}
 	}
 	c.Scenarios = []string{"all"}
 	f.Func("package", "with -auto, the `packages` to mutate, separated by commas", list(&c.Packages))
-	f.Func("tests", "with -auto, further `packages` whose tests may kill a mutant, separated by commas", list(&c.TestPackages))
+	f.Func("tests", "with -auto, further `packages` whose tests may kill a mutant, separated by commas (default with -conditions: the importers)", list(&c.TestPackages))
 	f.Func("scenario", "with -auto, the `scenarios` to sweep, separated by commas (default: those that the coverage table chooses)", list(&c.Scenarios))
-	f.IntVar(&c.Sample, "sample", 0, "with -auto, the `number` of mutants")
+	f.IntVar(&c.Sample, "sample", 0, "with -auto, the `number` of mutants (default with -conditions: all)")
 	f.Uint64Var(&c.Seed, "seed", 1, "with -auto, the `seed` of the sample")
+	f.BoolVar(&c.Conditions, "conditions", false, "with -auto, make conditions always or never true, and print those that no test notices; -budget is the processor time of all tests")
+	f.StringVar(&c.Diff, "diff", "", "with -conditions, take only the lines that have changed since this `commit`")
 }
 
 // budgetedSeeds is large enough that a cheap scenario uses its whole share of a budget.
@@ -109,8 +113,12 @@ func (c *Config) prepare(f *flag.FlagSet, auto bool) (err error) {
 			err = fmt.Errorf("-%s cannot be combined with -contributions", name)
 		case c.Choice != "" && slices.Contains([]string{"auto", "explain", "search", "from", "pkg", "tests-only"}, name):
 			err = fmt.Errorf("-%s cannot be combined with -choose", name)
-		case !auto && slices.Contains([]string{"package", "tests", "scenario", "sample", "seed"}, name):
+		case !auto && slices.Contains([]string{"package", "tests", "scenario", "sample", "seed", "conditions"}, name):
 			err = fmt.Errorf("-%s needs -auto", name)
+		case !c.Conditions && name == "diff":
+			err = errors.New("-diff needs -auto -conditions")
+		case c.Conditions && slices.Contains([]string{"scenario", "seeds", "jobs", "shard", "pkg", "from", "out"}, name):
+			err = fmt.Errorf("-%s cannot be combined with -conditions", name)
 		case c.Recheck && slices.Contains([]string{"auto", "explain", "search", "check", "table", "tests-only", "blocks", "shard", "from"}, name):
 			err = fmt.Errorf("-%s cannot be combined with -recheck", name)
 		case c.From != "" && (name == "explain" || name == "search"):
@@ -124,9 +132,11 @@ func (c *Config) prepare(f *flag.FlagSet, auto bool) (err error) {
 		return err
 	case f.NArg() > 0:
 		return fmt.Errorf("unexpected argument %q; patches are named by -dir and -only", f.Arg(0))
-	case auto && len(c.Packages) == 0:
+	case auto && len(c.Packages) == 0 && c.Diff == "":
 		return errors.New("-package is missing: name the packages to mutate, such as -package db/mvcc,db/replica")
-	case auto && (c.Sample < 1 || len(c.Scenarios) == 0):
+	case c.Sample < 0:
+		return errors.New("-sample is not negative")
+	case auto && !c.Conditions && (c.Sample < 1 || len(c.Scenarios) == 0):
 		return errors.New("-auto needs a -sample of at least 1, and at least one scenario")
 	case c.CheckOnly && c.Table != "":
 		return errors.New("-check measures nothing for -table: leave one of them out")

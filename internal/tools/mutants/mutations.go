@@ -46,14 +46,19 @@ func mutationsOf(text string, file *ast.File, info *types.Info) []mutation {
 		f, ok := decl.(*ast.FuncDecl)
 		hasBody := ok && f.Body != nil
 		if hasBody && !isIgnoredFunction(f.Name.Name) && !recovers(f) {
-			m.function = f.Name.Name
-			if f.Recv != nil {
-				m.function = strings.TrimPrefix(m.source(f.Recv.List[0].Type), "*") + "." + m.function
-			}
+			m.function = m.functionName(f)
 			ast.PreorderStack(f.Body, nil, m.visit)
 		}
 	}
 	return m.found
+}
+
+// functionName returns the name of a function, or "Type.Method".
+func (m *mutator) functionName(f *ast.FuncDecl) string {
+	if f.Recv == nil {
+		return f.Name.Name
+	}
+	return strings.TrimPrefix(m.source(f.Recv.List[0].Type), "*") + "." + f.Name.Name
 }
 
 func (m *mutator) offset(p token.Pos) int { return int(p - m.file.FileStart) }

@@ -46,7 +46,7 @@ func sampleMutants(c Config) (mutants []Mutant, total int, err error) {
 	if err != nil {
 		return nil, 0, fmt.Errorf("-package: %w", err)
 	}
-	all, err := candidatesOf(set, c.Root, c.Seed)
+	all, err := candidatesOf(set, c.Root, c.Seed, mutationsOf)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -78,7 +78,8 @@ func packagePatterns(root, flag string, folders []string) (patterns []string, er
 	return patterns, nil
 }
 
-func candidatesOf(set *source.Set, root string, seed uint64) (all []candidate, err error) {
+// candidatesOf returns the mutations that find makes of the packages, except in generated files.
+func candidatesOf(set *source.Set, root string, seed uint64, find func(string, *ast.File, *types.Info) []mutation) (all []candidate, err error) {
 	for _, p := range set.Packages {
 		for i, file := range p.Files {
 			if ast.IsGenerated(file) {
@@ -95,7 +96,7 @@ func candidatesOf(set *source.Set, root string, seed uint64) (all []candidate, e
 			}
 			c := candidate{pkg: p, file: i, name: filepath.ToSlash(name), text: string(text)}
 			seen := map[string]int{} // distinguishes equal statements of one function
-			for _, c.mutation = range mutationsOf(c.text, file, p.Info) {
+			for _, c.mutation = range find(c.text, file, p.Info) {
 				key := fmt.Sprintln(c.name, c.function, c.description, c.text[c.from:c.to])
 				seen[key]++
 				c.id = "X" + hexHash(key, seen[key])[:8]
@@ -149,8 +150,8 @@ func (i importsOf) Import(path string) (*types.Package, error) {
 
 func (c candidate) mutant(config Config, v variant) (Mutant, error) {
 	g := &generated{
-		pkg:          "./" + filepath.ToSlash(filepath.Dir(c.name)),
-		place:        fmt.Sprintf("%s:%d", c.name, 1+strings.Count(c.text[:c.from], "\n")),
+		pkg:          packageOf(c.name),
+		place:        fmt.Sprintf("%s:%d", c.name, c.lineAt(c.from)),
 		instrumented: c.replaced(v.instrumented),
 	}
 	g.patch = fmt.Sprintf("id: %s\nrule: %s in %s\nscenarios: %s\n\n%s", c.id, c.description, c.function,

@@ -44,6 +44,8 @@ type Config struct {
 	Scenarios    []string // to sweep
 	Sample       int      // number of mutants
 	Seed         uint64   // of the sample
+	Conditions   bool     // force conditions, and run only tests
+	Diff         string   // with Conditions, the commit since which their lines have changed
 }
 
 // Score is what the sweep of one mutant gave.
@@ -77,6 +79,7 @@ type Lab struct {
 	testBins  map[string]string            // of the switched source, by package
 	suites    map[string]*suite            // by package
 	unusable  []string                     // tests of the suites that do not pass without a mutant
+	testCPU   time.Duration                // used by the suites
 	sourceSum []byte                       // see sourceHash
 	coverage  func() (*table.Table, error) // opens the table once
 }

@@ -20,6 +20,9 @@ const hangFactor = 10
 // minTestLimit is added to the time limit of every test, for the start of its process.
 const minTestLimit = 10 * time.Second
 
+// minLoopLimit takes the place of minTestLimit in a first attempt, which only looks for a loop.
+const minLoopLimit = 500 * time.Millisecond
+
 // minTestCPU is the resolution with which some systems measure processor time.
 const minTestCPU = 10 * time.Millisecond
 
@@ -34,7 +37,7 @@ type suite struct {
 type timedTest struct {
 	name      string
 	wall, cpu time.Duration
-	entered   []string // the mutants whose functions it calls; it cannot kill others
+	entered   map[string]bool // the mutants that can affect it
 }
 
 // isKill reports whether the result of the test with a mutant, and with a time limit, kills that. On a
@@ -43,15 +46,18 @@ func (t timedTest) isKill(r testResult, limit time.Duration) bool {
 	if !r.hung {
 		return r.failed
 	}
-	return hangFactor*t.wall <= limit || hangFactor*max(t.cpu, minTestCPU) <= r.cpu
+	return hangFactor*t.wall <= limit || t.loops(r)
 }
+
+// loops reports whether the test has used far more processor time than without a mutant.
+func (t timedTest) loops(r testResult) bool { return hangFactor*max(t.cpu, minTestCPU) <= r.cpu }
 
 // testResult is the outcome of one test's process.
 type testResult struct {
 	failed, hung bool
 	executed     bool // the mutated code ran
 	wall, cpu    time.Duration
-	entered      []string // of a run without a mutant
+	entered      map[string]bool // of a run without a mutant
 }
 
 // suiteOf returns the tests of a package. On first use it compiles them, and times them without a
@@ -60,6 +66,9 @@ func (l *Lab) suiteOf(pkg string) (*suite, error) {
 	if s := l.suites[pkg]; s != nil {
 		return s, nil
 	}
+	if l.testsOverBudget() {
+		return nil, errBudget
+	}
 	s := &suite{bin: filepath.Join(l.scratch, fmt.Sprintf("tests-%d", len(l.suites))), dir: filepath.Join(l.switchedSource(), pkg)}
 	names, err := s.build(l.scratch)
 	if err != nil {
@@ -67,7 +76,7 @@ func (l *Lab) suiteOf(pkg string) (*suite, error) {
 	}
 	l.say("%s: timing %d tests without a mutant", pkg, len(names))
 	for _, name := range names {
-		r, err := s.run(name, "", l.Timeout)
+		r, err := l.runCharged(s, name, "", l.Timeout)
 		switch {
 		case err != nil:
 			return nil, err
@@ -111,7 +120,10 @@ func (s *suite) run(test, mutant string, limit time.Duration) (testResult, error
 	err := cmd.Run()
 	r := testResult{wall: time.Since(start), executed: os.Remove(marker) == nil, hung: err != nil && ctx.Err() != nil}
 	if ids, err := os.ReadFile(entered); err == nil {
-		r.entered = strings.Fields(string(ids))
+		r.entered = map[string]bool{}
+		for _, id := range strings.Fields(string(ids)) {
+			r.entered[id] = true
+		}
 		if err := os.Remove(entered); err != nil {
 			return r, err
 		}
@@ -136,34 +148,58 @@ func (l *Lab) testGenerated(s *Score) error {
 	return nil
 }
 
-// runSuite runs the tests of a package that call the mutated function, until one fails. A test that
-// fails without executing the mutated code is flaky, and does not count.
+// runSuite runs the tests of a package with a mutant, until one fails.
 func (l *Lab) runSuite(s *Score, pkg string) error {
 	suite, err := l.suiteOf(pkg)
 	if err != nil {
 		return err
 	}
 	for _, t := range suite.tests {
-		if !slices.Contains(t.entered, s.ID) {
-			continue
-		}
-		limit := min(l.Timeout, 2*hangFactor*t.wall+minTestLimit)
-		r, err := suite.run(t.name, s.ID, limit)
-		if err != nil {
+		if err := l.runTest(s, pkg, suite, t); err != nil || len(s.Failed) > 0 {
 			return err
-		}
-		s.TestCPU += r.cpu
-		if !r.executed {
-			continue
-		}
-		s.ExecutingTests++
-		if t.isKill(r, limit) {
-			s.Failed = append(s.Failed, FailedTest{Package: pkg, Name: t.name, Hung: r.hung})
-			return nil
-		}
-		if r.hung {
-			s.SlowTests = append(s.SlowTests, t.name)
 		}
 	}
 	return nil
 }
+
+// runTest runs a test with a mutant that can affect it, and adds the result to the score. A test that
+// fails without executing the mutated code is flaky, and does not count.
+func (l *Lab) runTest(s *Score, pkg string, suite *suite, t timedTest) error {
+	if !t.entered[s.ID] {
+		return nil
+	}
+	// Most hangs are loops, which their processor time proves long before the full limit.
+	limit := min(l.Timeout, 2*hangFactor*t.wall+minTestLimit)
+	r, err := l.runCharged(suite, t.name, s.ID, min(limit, hangFactor*t.wall+minLoopLimit))
+	if err == nil && r.hung && !t.loops(r) {
+		r, err = l.runCharged(suite, t.name, s.ID, limit)
+	}
+	if err != nil {
+		return err
+	}
+	s.TestCPU += r.cpu
+	if !r.executed {
+		return nil
+	}
+	s.ExecutingTests++
+	if t.isKill(r, limit) {
+		s.Failed = append(s.Failed, FailedTest{Package: pkg, Name: t.name, Hung: r.hung})
+	} else if r.hung {
+		s.SlowTests = append(s.SlowTests, t.name)
+	}
+	return nil
+}
+
+// runCharged runs a test and charges its processor time to the budget of -conditions.
+func (l *Lab) runCharged(s *suite, test, mutant string, limit time.Duration) (testResult, error) {
+	if l.testsOverBudget() {
+		return testResult{}, errBudget
+	}
+	r, err := s.run(test, mutant, limit)
+	l.testCPU += r.cpu
+	return r, err
+}
+
+// testsOverBudget reports whether the tests of -conditions have used the budget. In other modes the
+// budget is that of each sweep.
+func (l *Lab) testsOverBudget() bool { return l.Conditions && l.testCPU >= l.Budget }

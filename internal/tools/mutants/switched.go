@@ -32,7 +32,8 @@ const (
 // MUTANT_LOG receives the event of each execution of a
 // mutated line in the first run. The file MUTANT_REACHED is created when the change of an automatic
 // mutant is first executed. From then on memory is limited, since such a mutant may allocate forever.
-// MUTANT_ENTERED receives the ID of each mutant whose function is called.
+// MUTANT_ENTERED receives the ID of each mutant whose function is called, or whose condition Force
+// would have changed.
 const switchSource = `package mutantswitch
 
 import (
@@ -73,6 +74,14 @@ func On(id string) bool {
 		enter(id)
 	}
 	return (id == selected || id == second) && (repair == 0 || event == nil || event() < repair)
+}
+
+func Force[Bool ~bool](id string, constant bool, value Bool) Bool {
+	if bool(value) != constant && On(id) {
+		Reached()
+		return Bool(constant)
+	}
+	return value
 }
 
 func enter(id string) {
@@ -196,14 +205,10 @@ func switchable(root string, m Mutant) bool {
 // writeSwitched copies the module at root to dir, and adds the mutants. MUTANT_REPAIR and MUTANT_LOG
 // work only with watch.
 func writeSwitched(root, dir string, mutants []Mutant, watch bool) error {
-	if err := copyModule(root, dir); err != nil {
-		return err
-	}
-	texts, insertions := map[string]string{}, map[string][]insertion{}
+	insertions := map[string][]insertion{}
 	read := func(name string) (string, error) {
 		text, err := os.ReadFile(filepath.Join(root, name))
-		texts[name] = string(text)
-		return texts[name], err
+		return string(text), err
 	}
 	for _, m := range mutants {
 		for _, d := range m.Files {
@@ -236,7 +241,15 @@ func writeSwitched(root, dir string, mutants []Mutant, watch bool) error {
 		}
 		insertions[runFile] = append(insertions[runFile], insertion{run.bodyStart(runFunction), "mutantswitch.Watch(r.Sim.Events);"})
 	}
+	return copyWithInsertions(root, dir, insertions)
+}
 
+// copyWithInsertions copies the module at root to dir, and adds the package mutantswitch. The files
+// that have insertions import it.
+func copyWithInsertions(root, dir string, insertions map[string][]insertion) error {
+	if err := copyModule(root, dir); err != nil {
+		return err
+	}
 	list := exec.Command("go", "list", "-m")
 	list.Dir = root
 	module, err := list.Output()
@@ -246,7 +259,11 @@ func writeSwitched(root, dir string, mutants []Mutant, watch bool) error {
 	switchImport := fmt.Sprintf("; import %q", string(bytes.TrimSpace(module))+"/"+switchPackage)
 	files := map[string]string{switchPackage + "/switch.go": switchSource}
 	for name, list := range insertions {
-		s, err := parseSource(texts[name])
+		text, err := os.ReadFile(filepath.Join(root, name))
+		if err != nil {
+			return err
+		}
+		s, err := parseSource(string(text))
 		if err != nil {
 			return err
 		}

@@ -31,6 +31,14 @@ func (d FileDiff) Reverse() FileDiff {
 	return r
 }
 
+// Reversed returns the patch that undoes files.
+func Reversed(files []FileDiff) (undo []FileDiff) {
+	for _, d := range files {
+		undo = append(undo, d.Reverse())
+	}
+	return undo
+}
+
 // edits returns the places that d changes in text, which is the content of its old file.
 func (d FileDiff) edits(text string) (edits []Edit, err error) {
 	lines := slices.Collect(strings.Lines(text))
