@@ -74,7 +74,7 @@ type point struct {
 // owns nothing until the first Acquire.
 type Manager struct {
 	// points has an entry for each single key that is claimed, and no other.
-	points *btree.BTreeG[*point]
+	points treeRef[*point]
 	// ranges are the claims of spans, in order of arrival. Scans and whole-range
 	// operations are few at a time: a list beats an interval tree.
 	ranges []*claim
@@ -214,7 +214,7 @@ func (m *Manager) waitForPoints(c *claim) {
 	if m.points == nil {
 		return
 	}
-	m.points.Ascend(&point{key: c.span.Key}, func(p *point) bool {
+	treeOf(m.points).Ascend(&point{key: c.span.Key}, func(p *point) bool {
 		if bytes.Compare(p.key, c.span.EndKey) >= 0 {
 			return false
 		}
@@ -248,7 +248,7 @@ func (m *Manager) removePoint(c *claim) {
 		p.tail = c.prev
 	}
 	if p.head == nil {
-		m.points.DeleteHint(p, &m.hint)
+		treeOf(m.points).DeleteHint(p, &m.hint)
 		if p.key = nil; len(m.freePoints) < keepClaims {
 			m.freePoints = append(m.freePoints, p)
 		}
@@ -263,7 +263,7 @@ func (m *Manager) point(k keys.Key) *point {
 		}, btree.Options{NoLocks: true})
 	}
 	m.probe.key = k
-	p, ok := m.points.GetHint(&m.probe, &m.hint)
+	p, ok := treeOf(m.points).GetHint(&m.probe, &m.hint)
 	m.probe.key = nil
 	if ok {
 		return p
@@ -275,7 +275,7 @@ func (m *Manager) point(k keys.Key) *point {
 		p = new(point)
 	}
 	p.key = k
-	m.points.SetHint(p, &m.hint)
+	treeOf(m.points).SetHint(p, &m.hint)
 	return p
 }
 
@@ -366,7 +366,7 @@ func (m *Manager) allGuards() []*Guard {
 		seen(c)
 	}
 	if m.points != nil {
-		m.points.Scan(func(p *point) bool {
+		treeOf(m.points).Scan(func(p *point) bool {
 			for c := p.head; c != nil; c = c.next {
 				seen(c)
 			}

@@ -67,7 +67,7 @@ func (t *LockTable) overlapping(s keys.Span) []*lock {
 		return t.scratch
 	}
 	t.probe.key = s.Key
-	t.locks.Ascend(&t.probe, func(l *lock) bool {
+	treeOf(t.locks).Ascend(&t.probe, func(l *lock) bool {
 		if bytes.Compare(l.key, s.EndKey) >= 0 {
 			return false
 		}

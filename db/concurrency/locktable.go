@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tidwall/btree"
-
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 )
@@ -32,7 +30,7 @@ import (
 //
 // The zero table is ready to use.
 type LockTable struct {
-	locks *btree.BTreeG[*lock]
+	locks treeRef[*lock]
 	seq   uint64
 	woken []*LockGuard
 
@@ -445,7 +443,7 @@ func (l *lock) queueGuards() []*LockGuard {
 func (t *LockTable) String() string {
 	var b strings.Builder
 	if t.locks != nil {
-		t.locks.Scan(func(l *lock) bool {
+		treeOf(t.locks).Scan(func(l *lock) bool {
 			b.WriteString(l.String())
 			return true
 		})

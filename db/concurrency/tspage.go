@@ -17,9 +17,9 @@ import (
 // in order when somebody asks for a span, as few do.
 type tsPage struct {
 	points []pointMark
-	place  map[string]int           // in points, by key; looked up, never ranged over
-	order  []int                    // places, by key, of the points there were when a span was last asked for
-	spans  *btree.BTreeG[*spanMark] // disjoint, by start
+	place  map[string]int     // in points, by key; looked up, never ranged over
+	order  []int              // places, by key, of the points there were when a span was last asked for
+	spans  treeRef[*spanMark] // disjoint, by start
 
 	since hlc.Timestamp // when the page was begun
 	// highest is at or above every mark of the page.
@@ -136,14 +136,14 @@ func (p *tsPage) overlapping(s keys.Span) []*spanMark {
 		return nil
 	}
 	p.from.key = s.Key
-	p.spans.Descend(&p.from, func(o *spanMark) bool {
+	treeOf(p.spans).Descend(&p.from, func(o *spanMark) bool {
 		if bytes.Compare(s.Key, o.end) < 0 {
 			p.scratch = append(p.scratch, o)
 		}
 		return false
 	})
 	if !s.IsPoint() {
-		p.spans.Ascend(&p.from, func(o *spanMark) bool {
+		treeOf(p.spans).Ascend(&p.from, func(o *spanMark) bool {
 			if bytes.Compare(o.key, s.EndKey) >= 0 {
 				return false
 			}

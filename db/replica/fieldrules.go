@@ -29,12 +29,13 @@ func (r *Replica) checkStep() {
 		r.checked = new(Replica)
 		*r.checked = *r
 	}
-	r.checkRules("", stepRules, r.checked)
+	checkRules(r, "", stepRules, r.checked)
 	*r.checked = *r
 }
 
 // checkRules reports the first rule of a table that does not hold from another replica to r.
-func (r *Replica) checkRules(when string, rules fieldrule.Table[Replica], from *Replica) {
+// As a method, it would make every importer compile the generic table again.
+func checkRules(r *Replica, when string, rules fieldrule.Table[Replica], from *Replica) {
 	if o := r.cfg.ruleObserver(); o != nil {
 		if broken := rules.Broken(from, r); broken != "" {
 			o.RuleBroken(fmt.Sprintf("r%d: replica %s%s: %s", r.rangeID, r.self, when, broken))

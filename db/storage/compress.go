@@ -19,8 +19,11 @@ const (
 // with one thread writes the same bytes on every machine. The encoder and the decoder are large,
 // so each is created on first use. Neither starts a goroutine.
 type codec struct {
-	encoder *zstd.Encoder
-	decoder *zstd.Decoder
+	// With zstd's own types here, each importer would compile zstd's generic pools again.
+	encoder interface{ EncodeAll(src, dst []byte) []byte }
+	decoder interface {
+		DecodeAll(src, dst []byte) ([]byte, error)
+	}
 }
 
 // compress encodes block into the memory of buf. smaller reports whether that saves at least an

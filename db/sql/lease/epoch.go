@@ -26,10 +26,10 @@ const LivenessSlack = 5 * time.Second
 // deadline returns the timestamp below which transactions may commit with the lease. It is zero
 // once the node has left the epoch in which it took the lease.
 func (l *Lease[S]) deadline() hlc.Timestamp {
-	if l.m.cfg.Epochs == nil {
+	if l.m.config().Epochs == nil {
 		return l.expires
 	}
-	_, epoch, expiration := l.m.cfg.Epochs.Self()
+	_, epoch, expiration := l.m.config().Epochs.Self()
 	if epoch != l.epoch {
 		return hlc.Timestamp{}
 	}

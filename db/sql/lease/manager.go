@@ -45,11 +45,20 @@ type Manager[S any] struct {
 // NewManager returns a manager without leases.
 func NewManager[S any](cfg Config[S]) *Manager[S] { return &Manager[S]{cfg: cfg} }
 
+// owner is the Manager of a lease. With a *Manager[S] in Lease, every package that can reach a lease
+// would compile all methods of Manager again.
+type owner[S any] interface {
+	config() *Config[S]
+	idle(*Lease[S])
+}
+
+func (m *Manager[S]) config() *Config[S] { return &m.cfg }
+
 // Lease is a node's right to use the descriptors of one version.
 type Lease[S any] struct {
 	Descriptors S
 	Version     int64
-	m           *Manager[S]
+	m           owner[S]
 	row         int64         // its number among those of the node
 	at          hlc.Timestamp // of the commit that made the version
 	expires     hlc.Timestamp
@@ -96,7 +105,7 @@ func (m *Manager[S]) Get(at hlc.Timestamp) *Lease[S] {
 }
 
 // Valid reports whether Commit would succeed now.
-func (l *Lease[S]) Valid() bool { return !l.over && l.m.cfg.Clock.Present().Less(l.deadline()) }
+func (l *Lease[S]) Valid() bool { return !l.over && l.m.config().Clock.Present().Less(l.deadline()) }
 
 // Covers reports whether the lease's descriptors are valid for a read that has completed at ts.
 func (l *Lease[S]) Covers(ts hlc.Timestamp) bool {
@@ -107,7 +116,7 @@ func (l *Lease[S]) Covers(ts hlc.Timestamp) bool {
 // transaction may commit only if it reads that the version is still the newest.
 func (l *Lease[S]) Commit() (deadline hlc.Timestamp, ok bool) {
 	deadline = l.deadline()
-	if l.over || !l.m.cfg.Clock.Present().Less(deadline) {
+	if l.over || !l.m.config().Clock.Present().Less(deadline) {
 		return hlc.Timestamp{}, false
 	}
 	l.commits++

@@ -8,7 +8,6 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/lease"
 	"simulacrum/db/sql/schema/internal/ddl"
 	"simulacrum/db/sql/schema/internal/lookup"
 	"simulacrum/db/sql/schema/internal/records"
@@ -36,7 +35,7 @@ type Cache struct {
 	gate   *version.Gate
 	newest *records.Snapshot
 	online *Online // nil: each transaction reads the version
-	leases *lease.Manager[*records.Snapshot]
+	leases leaseManager
 	settled
 
 	// firstRead is resolved when the first read of the descriptors has ended. It is nil before that

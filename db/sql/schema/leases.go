@@ -17,6 +17,15 @@ type Lease = lease.Lease[*snapshot]
 // snapshot is the name under which released versions of Lease have their type argument.
 type snapshot = records.Snapshot
 
+// leaseManager is a *lease.Manager. As an interface, it keeps the importers of this package from
+// compiling that generic type again.
+type leaseManager interface {
+	Get(at hlc.Timestamp) *Lease
+	News()
+	Wait(t env.Task, version int64, limit time.Duration, ask func() error) (hlc.Timestamp, error)
+	Claim(t env.Task, name string, limit time.Duration, ask func() error) (*lease.Claim, error)
+}
+
 // Online is what a node needs to change the schema while others use it.
 type Online struct {
 	Env   env.Process
