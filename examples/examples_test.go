@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"testing"
 
+	"simulacrum/internal/source"
 	"simulacrum/simtest/live"
 )
 
@@ -17,6 +18,9 @@ func TestNode(t *testing.T) {
 	}
 	if _, err := os.Stat("node/node_modules/pg"); err != nil {
 		t.Skip("the driver is not there: npm install --prefix examples/node")
+	}
+	if err := source.DeclareInputs("node"); err != nil {
+		t.Fatal(err)
 	}
 	s := live.ForTest(t, live.Config{Pace: live.Fast})
 	page, err := s.Serve(0)

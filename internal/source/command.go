@@ -13,6 +13,9 @@ import (
 // It uses go run, which unlike go build keeps executables in the build cache. Linking takes
 // seconds, and unchanged sources are then linked only once.
 func BuildCommand(dir, pkg, output string, flags ...string) error {
+	if err := declareModule(dir); err != nil {
+		return err
+	}
 	cmd := exec.Command("go", slices.Concat([]string{"run", "-exec", "cp"}, flags, []string{pkg, output})...)
 	cmd.Dir = dir
 	// Fewer garbage collections save a seventh of the compiler's time. The user's own GOGC comes later, and wins.

@@ -64,8 +64,11 @@ func (s *Set) Position(pos token.Pos) token.Position {
 
 // Root is the directory of the module's go.mod, found upwards from the working
 // directory.
-func Root() (string, error) {
-	dir, err := os.Getwd()
+func Root() (string, error) { return rootOf(".") }
+
+// rootOf returns the absolute path of the module that contains dir.
+func rootOf(dir string) (string, error) {
+	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return "", err
 	}
@@ -93,6 +96,9 @@ type listed struct {
 // Load lists, parses and type-checks the packages that the patterns name, which
 // are those of the go command, seen from dir.
 func Load(dir string, patterns ...string) (*Set, error) {
+	if err := declareModule(dir); err != nil {
+		return nil, err
+	}
 	all, err := list(dir, patterns)
 	if err != nil {
 		return nil, err
