@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"flag"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -22,15 +24,57 @@ import (
 
 func main() {
 	log.SetFlags(0)
-	if len(os.Args) < 3 {
-		log.Fatal("usage: apimoves OLD-CHECKOUT... NEW-CHECKOUT")
+	output := flag.String("write", "", "write the snapshot of a checkout to this `file`")
+	flag.Parse()
+	var err error
+	switch {
+	case *output != "" && flag.NArg() == 1:
+		err = saveRelease(*output, flag.Arg(0))
+	case *output == "" && flag.NArg() > 0:
+		err = compareReleases(flag.Args())
+	default:
+		log.Fatal("usage: apimoves SNAPSHOT..., or apimoves -write SNAPSHOT CHECKOUT")
 	}
-	releases, current := os.Args[1:len(os.Args)-1], load(os.Args[len(os.Args)-1])
-	for _, dir := range releases {
-		for _, line := range breakingChanges(load(dir), current) {
-			fmt.Printf("%s %s\n", filepath.Base(dir), line)
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+// saveRelease writes the snapshot of a checkout, after it has read that back.
+func saveRelease(file, checkout string) error {
+	release, libraries := load(checkout)
+	var snapshot bytes.Buffer
+	if err := writeSnapshot(&snapshot, release); err != nil {
+		return err
+	}
+	stored, err := readSnapshot(bytes.NewReader(snapshot.Bytes()), libraries)
+	if err != nil {
+		return fmt.Errorf("the snapshot of %s is not valid: %w", checkout, err)
+	}
+	if changes := apidiff.ModuleChanges(stored.public(), release.public()).Changes; len(changes) > 0 {
+		return fmt.Errorf("the snapshot differs from %s: %v", checkout, changes)
+	}
+	return os.WriteFile(file, snapshot.Bytes(), 0o666)
+}
+
+// compareReleases prints the breaking changes from each snapshot to the working directory.
+func compareReleases(files []string) error {
+	current, libraries := load(".")
+	for _, file := range files {
+		snapshot, err := os.ReadFile(file)
+		if err != nil {
+			return err
+		}
+		release, err := readSnapshot(bytes.NewReader(snapshot), libraries)
+		if err != nil {
+			return fmt.Errorf("%s: %w", file, err)
+		}
+		name, _, _ := strings.Cut(filepath.Base(file), ".")
+		for _, line := range breakingChanges(release, current) {
+			fmt.Printf("%s %s\n", name, line)
 		}
 	}
+	return nil
 }
 
 // breakingChanges returns apidiff's incompatible changes, without those that are only moves.
@@ -55,23 +99,26 @@ func relative(path string) string {
 	return path
 }
 
-// load type-checks the declarations of a checkout. With NeedDeps it reads the sources, which takes
-// a small part of the time that compiling export data would.
-func load(dir string) module {
+// load type-checks the declarations of a checkout, and returns its packages and those of other modules.
+// With NeedDeps it reads the sources, which takes a small part of the time that compiling export data would.
+func load(dir string) (m module, libraries map[string]*types.Package) {
 	const mode = packages.NeedName | packages.NeedTypes | packages.NeedImports | packages.NeedDeps
 	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: mode, ParseFile: parseDeclarations}, "./...")
+	libraries = map[string]*types.Package{}
 	for p := range packages.Postorder(loaded) {
+		libraries[p.PkgPath] = p.Types
 		// Without the bodies, many imports are unused.
 		p.Errors = slices.DeleteFunc(p.Errors, func(e packages.Error) bool { return strings.HasSuffix(e.Msg, " and not used") })
 	}
 	if err != nil || packages.PrintErrors(loaded) > 0 {
 		log.Fatalf("cannot load %s: %v", dir, err)
 	}
-	m := module{}
+	m = module{}
 	for _, p := range loaded {
 		m[relative(p.PkgPath)] = p.Types
+		delete(libraries, p.PkgPath)
 	}
-	return m
+	return m, libraries
 }
 
 // parseDeclarations parses a file and drops the bodies of its functions, which are no part of the
