@@ -7,15 +7,21 @@ permissions:
 jobs:
   tests-and-sweep:
     runs-on: ubuntu-latest
-    timeout-minutes: 60 # three times the usual duration
+    # On Ubuntu, Chromium may not create its sandbox, and there is no package of PostgreSQL 15.
+    container: &debian
+      image: buildpack-deps:bookworm
+      options: --init # reaps the orphans of the tests that kill processes
+    env:
+      CI_NO_SKIP: 1
+    timeout-minutes: 120 # three times the duration with empty caches
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # .ci/compatible checks out the released commits
+          fetch-depth: 0 # the checks compare with earlier commits
       - uses: actions/setup-go@v5
         with:
           go-version: stable
-      - uses: mamba-org/setup-micromamba@v2 # for PostgreSQL 15, which Ubuntu lacks
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE" # the runner's account owns it
       - name: formatting, vet, tests, a sweep run twice
         run: .ci/run
 
@@ -23,12 +29,14 @@ jobs:
   # tries seeds of its own.
   build:
     runs-on: ubuntu-latest
-    timeout-minutes: 15
+    container: *debian
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
           go-version: stable
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE" # the build records its commit
       - run: go build -o simulate ./cmd/simulate
       - uses: actions/upload-artifact@v4
         with:
@@ -37,7 +45,8 @@ jobs:
   sweep:
     needs: build
     runs-on: ubuntu-latest
-    timeout-minutes: 20
+    container: *debian
+    timeout-minutes: 90 # a shard has about 20 processor minutes of work
     strategy:
       fail-fast: false
       matrix:
@@ -47,7 +56,7 @@ jobs:
         with:
           name: simulate
       - run: chmod +x simulate # artifacts lose it
-      - run: ./simulate -scenario all -seeds 20@$GITHUB_SHA -out sweep -shard ${{ matrix.shard }}/4
+      - run: ./simulate -scenario all -seeds "20@$GITHUB_SHA" -out sweep -shard ${{ matrix.shard }}/4
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:
@@ -57,7 +66,8 @@ jobs:
     needs: sweep
     if: ${{ !cancelled() && needs.sweep.result != 'skipped' }}
     runs-on: ubuntu-latest
-    timeout-minutes: 20
+    container: *debian
+    timeout-minutes: 90 # it runs the seeds of a shard that was lost
     steps:
       - uses: actions/download-artifact@v4
         with:
@@ -69,7 +79,7 @@ jobs:
           merge-multiple: true
       - run: chmod +x simulate
       # The short form of the analysis becomes this job's summary, and sweep/index.html is the whole.
-      - run: ./simulate -scenario all -seeds 20@$GITHUB_SHA -out sweep -junit sweep/junit.xml
+      - run: ./simulate -scenario all -seeds "20@$GITHUB_SHA" -out sweep -junit sweep/junit.xml
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:

@@ -8,11 +8,17 @@ permissions:
 jobs:
   nightly:
     runs-on: ubuntu-latest
+    # The part ext4 needs Debian's kernel package, and ci.yml has further reasons.
+    container:
+      image: buildpack-deps:bookworm
+      options: --init
+    env:
+      CI_NO_SKIP: 1
     timeout-minutes: 180 # above the sum of the limits of any part's steps
     strategy:
       fail-fast: false
       matrix:
-        part: [soak, mutants, clients, stacks, found, corpus, race, previous, installed, postgres18, ext4, systems, modules]
+        part: [steps, soak, mutants, clients, stacks, found, corpus, race, previous, installed, postgres18, ext4, systems, modules]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -20,5 +26,7 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           go-version: stable
-      - uses: mamba-org/setup-micromamba@v2 # for the versions of PostgreSQL that Ubuntu lacks
+      - uses: mamba-org/setup-micromamba@v2 # Debian 12 lacks PostgreSQL 18
+        if: matrix.part == 'postgres18'
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE" # the runner's account owns it
       - run: .ci/nightly ${{ matrix.part }}
