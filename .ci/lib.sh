@@ -49,6 +49,13 @@ together() {
 
 skipped() { printf '%s\n' "$*" >>"$scratch/skipped"; }
 
+# unavailable REASON records that this machine cannot run a check. With CI_NO_SKIP=1 that is a failure,
+# since the machine exists to run it.
+unavailable() {
+  [ -z "${CI_NO_SKIP:-}" ] || fail "$* (CI_NO_SKIP is set)"
+  skipped "$*"
+}
+
 report_skipped() {
   printf '\n== passed in %ds; skipped:\n' $SECONDS
   cat "$scratch/skipped" 2>/dev/null || echo nothing
@@ -56,11 +63,21 @@ report_skipped() {
 
 # run_tests COMMAND... runs a go test command, and records the tests that skip with their reasons.
 run_tests() {
-  local code=0
-  "$scratch/bin/gotestsum" --format pkgname --no-color --raw-command -- "$@" -vet=off -json >"$scratch/tests" 2>&1 || code=$?
-  cat "$scratch/tests"
-  awk '/^(=== |DONE )/ { skip = /^=== SKIP: / } skip && NF' "$scratch/tests" >>"$scratch/skipped"
+  local code=0 log=$scratch/tests-$$ # two steps may run side by side
+  "$programs/bin/gotestsum" --format pkgname --no-color --raw-command -- "$@" -vet=off -json >"$log" 2>&1 || code=$?
+  cat "$log"
+  awk '/^(=== |DONE )/ { skip = /^=== SKIP: / } skip && NF' "$log" >>"$scratch/skipped"
   return $code
+}
+
+# run_required_tests COMMAND... is run_tests for a step that exists to run these tests.
+run_required_tests() {
+  local summary
+  run_tests "$@"
+  summary=$(grep '^DONE ' "$scratch/tests-$$")
+  case $summary in
+    'DONE 0 tests'* | *skipped*) unavailable "not all tests ran in $*: $summary" ;;
+  esac
 }
 
 # sweep_all NAME [FLAG...] runs seed 1 of all scenarios. It reuses the results in the folder NAME.
@@ -105,18 +122,20 @@ install_packages() {
   as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "$@" >"$scratch/apt" 2>&1 || { tail -n 1 "$scratch/apt"; return 1; }
 }
 
-# Programs that the system has no package for are installed here.
-# The account postgres runs the servers of root, so it must be able to reach them.
-chmod a+x "$scratch"
-programs=$scratch/programs
+# Programs that the system has no package for are installed here, and stay for the next run. The name
+# must not vary: a test that starts a program depends on PATH, and go test would never reuse its result.
+# The folder is not in the user's home, because the account postgres runs the servers of root.
+programs=/var/tmp/simulacrum-ci-$(id -u)
 export programs
+mkdir -p -m 755 "$programs"
+[ -O "$programs" ] && [ ! -L "$programs" ] || fail "$programs belongs to another user: remove it"
 PATH=$PATH:$programs/postgresql-15/bin
 
-# install_postgres VERSION installs conda-forge's PostgreSQL below $programs, or records why it cannot.
+# install_postgres VERSION installs conda-forge's PostgreSQL below $programs, or records that it cannot.
 install_postgres() {
   local dir=$programs/postgresql-$1
   [ -x "$dir/bin/initdb" ] || micromamba create -y -q -p "$dir" -c conda-forge "postgresql=$1" ||
-    { skipped "PostgreSQL $1 could not be installed with micromamba"; return 1; }
+    { unavailable "PostgreSQL $1 could not be installed with micromamba"; return 1; }
 }
 
 # install_programs installs what tests use. A program that cannot be installed makes its tests skip.
@@ -126,11 +145,12 @@ install_programs() {
   parallel --version 2>/dev/null | grep '^GNU parallel' || missing+=(parallel)
   command -v npm || missing+=(npm)
   for package in "${missing[@]}"; do
-    reason=$(install_packages "$package") || skipped "$package could not be installed: $reason"
+    reason=$(install_packages "$package") || unavailable "$package could not be installed: $reason"
   done
   # Results are compared with version 15, which only some releases of Debian and Ubuntu have.
   command -v /usr/lib/postgresql/15/bin/initdb || install_packages postgresql-15 || install_postgres 15 || true
-  npm install --silent --no-audit --no-fund --ignore-scripts --no-package-lock --prefix examples/node ||
-    skipped "the driver of examples/node could not be installed"
-  GOBIN=$scratch/bin go install gotest.tools/gotestsum@v1.13.0
+  npm ls --silent --prefix examples/node ||
+    npm install --silent --no-audit --no-fund --ignore-scripts --no-package-lock --prefix examples/node ||
+    unavailable "the driver of examples/node could not be installed"
+  GOBIN=$programs/bin go install gotest.tools/gotestsum@v1.13.0
 }
