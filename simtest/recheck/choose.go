@@ -59,7 +59,8 @@ func choose(forms []Subject, failure *spec.Origin, b Budget) *candidate {
 	return left[0]
 }
 
-// count adds a run, or the error with which the system refused it.
+// count adds a run, or the error with which the system refused it. A run without a verdict is stray
+// whether it was whole or cut, since a recheck treats both as undecided.
 func (c *candidate) count(t *Trial, err error, failure *spec.Origin) {
 	if err != nil {
 		c.stray++
@@ -67,7 +68,7 @@ func (c *candidate) count(t *Trial, err error, failure *spec.Origin) {
 	}
 	r := t.Result
 	c.cost += r.Events + setupEvents
-	hasNoVerdict := r.Internal != "" || t.gaveUp(checksOf(failure)) != ""
+	hasNoVerdict := !isDecided(r) || t.gaveUp(checksOf(failure)) != ""
 	isOtherKind := r.Violated() && r.Outcome != failure.Outcome
 	switch {
 	case r.FailsLike(failure):

@@ -42,7 +42,9 @@ func TestKeepMeasuresBothRatesAndSaysWhatTheyAllow(t *testing.T) {
 
 func TestChoosePrefersFormsThatARecheckCanJudge(t *testing.T) {
 	for name, scripts := range map[string][2]string{
+		"undecided runs":  {"FU", "F."},
 		"a lucky failure": {once("F", "."), ".F"},
+		"no failure":      {"U", "."},
 	} {
 		worse, better := &scripted{script: scripts[0]}, &scripted{script: scripts[1]}
 		if best := choose([]Subject{worse, better}, keptCase("", "").Origin, runBudget(worse, better)); best.subject != better {
