@@ -39,7 +39,7 @@ func (h harm) tableHead() string {
 	if h != "" {
 		subject = "bug that harms " + string(h)
 	}
-	return "| " + subject + " | rule removed | noticed by | runs | scenario |"
+	return "| " + subject + " | rule removed | noticed by | runs | scenario | commit |"
 }
 
 // The names of halves in -only. They divide the bugs that harm clients, or the mutants of -recheck.

@@ -111,8 +111,8 @@ func TestTable(t *testing.T) {
 		t.Fatalf("exit code %d\n%s%s", code, out, errs)
 	}
 	got, err := os.ReadFile(doc)
-	want := head + "| A | made up Safe | linearizable | 3 | busy |\n| B | made up Live | nothing | more than 8 | - |\n" +
-		"| C | made up Safe | `TestSafe` in `rules` | - | - |\n| D | other | other | 8 |\n| E | made up Live | nothing: a control | more than 4 | - |\n\nText\n"
+	want := head + "| A | made up Safe | linearizable | 3 | busy | ? |\n| B | made up Live | nothing at this commit | more than 8 | - | ? |\n" +
+		"| C | made up Safe | `TestSafe` in `rules` | - | - | ? |\n| D | other | other | 8 |\n| E | made up Live | nothing: a control | more than 4 | - | ? |\n\nText\n"
 	if err != nil || string(got) != want {
 		t.Errorf("%v\n%s\nwant\n%s", err, got, want)
 	}

@@ -59,18 +59,19 @@ func ReadCatches(root string) (catches []Catch, err error) {
 	return catches, nil
 }
 
-// RecordedScenarios returns the scenarios that have caught each mutant, according to the last column
-// of the tables in a folder's README.md.
+// RecordedScenarios returns the scenarios that have caught each mutant, according to the tables in
+// a folder's README.md. Their last two columns are the scenarios and the commit.
 func RecordedScenarios(dir string) (map[string][]string, error) {
 	text, err := os.ReadFile(filepath.Join(dir, "README.md"))
 	recorded := map[string][]string{}
 	for row := range strings.Lines(string(text)) {
 		cells := strings.Split(row, "|")
-		if len(cells) < 3 {
+		if len(cells) < 4 {
 			continue
 		}
-		if last := strings.TrimSpace(cells[len(cells)-2]); last != "-" && last != "?" {
-			recorded[strings.TrimSpace(cells[1])] = strings.Split(last, ", ")
+		// A rule may contain "|", so the columns are counted from the end.
+		if names := strings.TrimSpace(cells[len(cells)-3]); names != "-" && names != "?" {
+			recorded[strings.TrimSpace(cells[1])] = strings.Split(names, ", ")
 		}
 	}
 	return recorded, err
