@@ -47,7 +47,7 @@ func BenchmarkDefaultRun(b *testing.B) {
 	b.ReportMetric(float64(checks.Milliseconds())/float64(b.N), "check-ms/op")
 }
 
-// BenchmarkSweep runs one seed of each scenario that has a speed target. It exists for profiles.
+// BenchmarkSweep runs one seed of six typical scenarios. It exists for profiles.
 func BenchmarkSweep(b *testing.B) {
 	b.ReportAllocs()
 	for i := range b.N {
@@ -75,10 +75,12 @@ func BenchmarkClosedLoop(b *testing.B) {
 	b.ReportMetric(float64(checks.Milliseconds())/float64(b.N), "check-ms/op")
 }
 
-// quiet takes everything away that may go wrong.
+// quiet removes the scenario's faults, and all that a seed would vary. A drawn topology or pace would
+// change what a benchmark measures, and clients without think time cannot have a drawn pace.
 func quiet(s *Scenario) {
 	s.Faults = Faults{Strength: 3, Expect: "available"}
 	s.Knobs = Knobs{}
+	s.Vary = Variation{}
 }
 
 func closedLoop(s *Scenario) {
