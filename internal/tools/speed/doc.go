@@ -1,11 +1,18 @@
-// Speed measures the working tree against its speed targets and an earlier commit:
+// Speed measures the manual's figures, records them in figures.toml, and generates docs/performance.md.
 //
-//	go run ./internal/tools/speed [-only sweeps,mutants,...] [-base COMMIT] [-scenario NAME,...] [-seeds A-B] [-packages PATTERN]
+//	go run ./internal/tools/speed                  regenerate the page, and list the stale figures
+//	go run ./internal/tools/speed -only NAME,...   measure these figures
+//	go run ./internal/tools/speed -budget 10m      measure the oldest stale figures within this processor time
+//	go run ./internal/tools/speed -benchmarks      run each figure's benchmark once, and record nothing
 //
-// It compares sweeps, the detection of mutants and the tests with an earlier commit, writes with
-// the bare Raft library, and bulk loads and large schemas with PostgreSQL. It compares real nodes
-// with PostgreSQL and with the etcd in PATH. An operation counts as checked if it succeeded or
-// definitely failed. Run it in the root of a git checkout, on a Unix system.
+// A figure is stale if it has no value, or if the code that it measures has changed since its commit.
+// A measurement needs a Unix system with bash, and a checkout without uncommitted changes outside of
+// figures.toml and docs. Each result is saved at once, and a failed figure does not stop the others.
+// Commit the results in a way that keeps the measured commit: after a rebase they are stale.
+//
+// The top of figures.toml explains how to add a figure.
+//
+// Exit codes: 0 done, even if figures are stale; 1 a figure failed, or the data is wrong; 2 usage.
 //
 // # Measuring
 //

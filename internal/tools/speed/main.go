@@ -1,106 +1,225 @@
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
+	"text/tabwriter"
+	"time"
 
 	"simulacrum/internal/process"
+	"simulacrum/internal/source"
 )
 
-// comparison is the working tree beside an earlier commit.
-type comparison struct {
-	commit, scenarios, seeds, packages string
-
-	baseTree string // the commit's files
-	binary   string // simulate, built from the working tree
-}
-
-// measurement is one group of targets.
-type measurement struct {
-	name string
-	run  func(*comparison) ([]target, error)
-}
-
-var measurements = []measurement{
-	{"sweeps", (*comparison).measureSweeps},
-	{"mutants", (*comparison).measureMutants},
-	{"pump", (*comparison).measurePump},
-	{"bulk", func(c *comparison) ([]target, error) { return measureBulk(c.binary) }},
-	{"schema", func(c *comparison) ([]target, error) { return measureSchema(c.binary) }},
-	{"fixture", func(c *comparison) ([]target, error) { return measureFixture(c.binary) }},
-	{"etcd", func(c *comparison) ([]target, error) { return measureEtcd(c.binary) }},
-	{"pgbench", func(c *comparison) ([]target, error) { return measurePgbench(c.binary) }},
-	{"load", func(c *comparison) ([]target, error) { return measureLoad(c.binary) }},
-	{"memory", (*comparison).measureMemory},
-	{"tests", (*comparison).measureTests},
+// options are the flags, of which at most one is set.
+type options struct {
+	only       string
+	budget     time.Duration
+	benchmarks bool
 }
 
 func main() {
-	var names []string
-	for _, m := range measurements {
-		names = append(names, m.name)
-	}
-	c := &comparison{}
-	flag.StringVar(&c.commit, "base", "1b4a5a4", "`commit` to compare the working tree with")
-	flag.StringVar(&c.scenarios, "scenario", "all", "comma-separated `names`, or all for the scenarios of the base commit")
-	flag.StringVar(&c.seeds, "seeds", "1-3", "the seeds `A-B` of each scenario")
-	flag.StringVar(&c.packages, "packages", "", "`pattern` of the packages whose tests are timed (default: scenarios at the base commit, and all now)")
-	only := flag.String("only", strings.Join(names, ","), "comma-separated `measurements` to make")
+	var o options
+	flag.StringVar(&o.only, "only", "", "measure the figures with these `names`, separated by commas")
+	flag.DurationVar(&o.budget, "budget", 0, "measure the oldest stale figures whose recorded costs fit into this processor `time`")
+	flag.BoolVar(&o.benchmarks, "benchmarks", false, "run each figure's benchmark once, and record nothing")
 	flag.Parse()
-	chosen := strings.Split(*only, ",")
-	if flag.NArg() > 0 || slices.ContainsFunc(chosen, func(name string) bool { return !slices.Contains(names, name) }) {
+	// An empty value, as from an unset variable, must not silently select the list.
+	isEmpty := flag.NFlag() == 1 && o == options{}
+	if flag.NArg() > 0 || flag.NFlag() > 1 || o.budget < 0 || isEmpty {
+		fmt.Fprintln(os.Stderr, "speed: give at most one flag, with a value, and no arguments")
 		flag.Usage()
 		os.Exit(2)
 	}
-	if err := process.RequireUnix("speed"); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(2)
+	root, err := source.Root()
+	if err == nil {
+		err = run(root, o, os.Stdout)
 	}
-	if err := c.run(chosen); err != nil {
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "speed:", err)
 		os.Exit(1)
 	}
 }
 
-// run makes the chosen measurements and prints their targets. After an error it prints those that
-// it has, since they take long to measure.
-func (c *comparison) run(chosen []string) error {
-	dir, err := os.MkdirTemp("", "speed")
+// tool is one call of the command.
+type tool struct {
+	root   string
+	out    io.Writer
+	repo   *checkout
+	runner *runner
+}
+
+// run carries out the options in the module at root.
+func run(root string, o options, out io.Writer) error {
+	text, err := os.ReadFile(filepath.Join(root, dataFile))
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
-	c.baseTree, c.binary = filepath.Join(dir, "tree"), filepath.Join(dir, "now")
-	if err := extract(c.commit, c.baseTree); err != nil {
+	c, err := parseCatalog(string(text))
+	if err != nil {
 		return err
 	}
-	if err := build(".", c.binary); err != nil {
+	t := &tool{root: root, out: out, repo: newCheckout(root)}
+	if o == (options{}) {
+		return errors.Join(t.write(pageFile, c.page()), t.list(c.figures()))
+	}
+	if err := process.RequireUnix("a measurement"); err != nil {
 		return err
 	}
-	var targets []target
-	defer func() { printTargets(os.Stdout, targets) }()
-	for _, m := range measurements {
-		if !slices.Contains(chosen, m.name) {
-			continue
-		}
-		fmt.Fprintln(os.Stderr, "speed: measuring", m.name)
-		before := process.ChildrenTime()
-		more, err := m.run(c)
-		fmt.Fprintf(os.Stderr, "speed: %s took %.1f processor minutes\n", m.name, (process.ChildrenTime() - before).Minutes())
-		if err != nil {
-			return fmt.Errorf("%s: %w", m.name, err)
-		}
-		targets = append(targets, more...)
+	scratch, err := os.MkdirTemp("", "speed")
+	if err != nil {
+		return err
 	}
-	return nil
+	defer os.RemoveAll(scratch)
+	if err := os.Chmod(scratch, 0o711); err != nil { // see runner.run
+		return err
+	}
+	t.runner = &runner{root: root, scratch: scratch}
+	if o.benchmarks {
+		return t.runBenchmarks(c.figures())
+	}
+	chosen, err := t.choose(c.figures(), o.only)
+	if err != nil {
+		return err
+	}
+	return t.measure(chosen, o.budget)
 }
 
-// baseBinary builds simulate from the base commit.
-func (c *comparison) baseBinary() (string, error) {
-	binary := filepath.Join(filepath.Dir(c.binary), "base")
-	return binary, build(c.baseTree, binary)
+func (t *tool) write(name, text string) error {
+	return os.WriteFile(filepath.Join(t.root, name), []byte(text), 0o666)
+}
+
+// list prints the stale figures, the oldest first.
+func (t *tool) list(figures []figure) error {
+	stale, err := t.repo.staleFigures(figures)
+	if err != nil {
+		return err
+	}
+	w := tabwriter.NewWriter(t.out, 0, 8, 2, ' ', 0)
+	var total time.Duration
+	for _, s := range stale {
+		date := "-"
+		if s.time != 0 {
+			date = time.Unix(s.time, 0).UTC().Format(time.DateOnly)
+		}
+		fmt.Fprintf(w, "%s\t%s\t%v\t%s\n", s.Name, date, s.Cost, s.reason)
+		total += s.Cost
+	}
+	fmt.Fprintf(w, "%d of %d figures are stale, and cost %v of processor time\n", len(stale), len(figures), total)
+	return w.Flush()
+}
+
+// choose returns the figures that -only names. If only is empty, it returns the stale ones, the oldest first.
+func (t *tool) choose(figures []figure, only string) (chosen []figure, err error) {
+	if only == "" {
+		stale, err := t.repo.staleFigures(figures)
+		for _, s := range stale {
+			chosen = append(chosen, s.figure)
+		}
+		return chosen, err
+	}
+	for name := range strings.SplitSeq(only, ",") {
+		i := slices.IndexFunc(figures, func(f figure) bool { return f.Name == name })
+		if i < 0 {
+			return nil, fmt.Errorf("-only: no figure has the name %q; see the first column of %s", name, pageFile)
+		}
+		chosen = append(chosen, figures[i])
+	}
+	return chosen, nil
+}
+
+// measure measures and records figures in turn. Unless budget is 0, it leaves out each figure whose
+// recorded cost exceeds the rest of that processor time.
+func (t *tool) measure(figures []figure, budget time.Duration) error {
+	commit, err := t.repo.cleanCommit()
+	if err != nil {
+		return err
+	}
+	cpuinfo, _ := os.ReadFile("/proc/cpuinfo") // only Linux has it
+	machine := machineKind(runtime.NumCPU(), string(cpuinfo))
+	var used time.Duration
+	var failures []error
+	var leftOut []string
+	for _, f := range figures {
+		if budget > 0 && used+f.Cost > budget {
+			leftOut = append(leftOut, f.Name)
+			continue
+		}
+		fmt.Fprintf(t.out, "measuring %s (about %v)\n", f.Name, f.Cost)
+		res, err := t.runner.run(f)
+		used += res.cost
+		// The command may have compiled an edit that was made while it ran.
+		if now, statusErr := t.repo.cleanCommit(); now != commit {
+			changed := fmt.Errorf("%s is not recorded, because the checkout changed while it was measured", f.Name)
+			return errors.Join(append(failures, changed, statusErr)...)
+		}
+		if err == nil {
+			err = t.record(f, res, measurement{res.values, commit, machine})
+		}
+		if err != nil {
+			fmt.Fprintln(t.out, "  failed")
+			failures = append(failures, fmt.Errorf("%s: %w", f.Name, err))
+		}
+	}
+	if len(leftOut) > 0 {
+		fmt.Fprintln(t.out, "beyond the budget:", strings.Join(leftOut, ", "))
+	}
+	fmt.Fprintf(t.out, "used %v of processor time\n", used.Round(time.Second))
+	return errors.Join(failures...)
+}
+
+// record writes a measurement to the data file, the page and the figure's chart.
+func (t *tool) record(f figure, res result, m measurement) error {
+	// The file is read again, since its texts may have been edited during a long measurement.
+	old, err := os.ReadFile(filepath.Join(t.root, dataFile))
+	if err != nil {
+		return err
+	}
+	text, err := withMeasurement(string(old), f.Name, m, res.cost)
+	if err != nil {
+		return err
+	}
+	c, err := parseCatalog(text)
+	if err != nil {
+		return err
+	}
+	if f.Chart != "" {
+		if err := t.write(filepath.Join(docsFolder, f.Chart), string(res.chart)); err != nil {
+			return err
+		}
+	}
+	f.Measured = &m
+	sentence, _ := f.sentence() // parseCatalog has checked it
+	fmt.Fprintf(t.out, "  %s\n", sentence)
+	return errors.Join(t.write(dataFile, text), t.write(pageFile, c.page()))
+}
+
+// runBenchmarks runs each figure's benchmark once, and returns an error for each that yields no value.
+func (t *tool) runBenchmarks(figures []figure) error {
+	var failures []error
+	count := 0
+	for _, f := range figures {
+		once, ok := f.cheapest()
+		if !ok {
+			continue
+		}
+		count++
+		res, err := t.runner.run(once)
+		verdict := "ok"
+		if err != nil {
+			verdict = "FAIL"
+			failures = append(failures, fmt.Errorf("%s: %w", f.Name, err))
+		}
+		fmt.Fprintf(t.out, "%-4s %s (%.1f processor seconds)\n", verdict, f.Name, res.cost.Seconds())
+	}
+	if count == 0 {
+		return fmt.Errorf("no figure in %s has a benchmark", dataFile)
+	}
+	return errors.Join(failures...)
 }

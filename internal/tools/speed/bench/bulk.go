@@ -17,17 +17,9 @@ import (
 
 	"simulacrum/internal/cputime"
 	"simulacrum/internal/postgres"
-	"simulacrum/internal/process"
 )
 
-// Sizes and goals of the bulk load.
-const (
-	fewRows, manyRows = 100_000, 1_000_000
-	maxBulkRatio      = 8
-	maxBulkMemory     = 1500e6
-	// maxGrowth allows half as much again as linear growth, since a larger store has more levels.
-	maxGrowth = 1.5 * manyRows / fewRows
-)
+const bulkRows = 1_000_000
 
 // threeNodes is a scenario without a workload, in which each range has three replicas.
 const threeNodes = `name = "bulk"
@@ -43,68 +35,46 @@ nodes = 1
 clients = 1
 `
 
-// bulkCost is what a server spent on a load and on an index.
-type bulkCost struct {
-	copy, index time.Duration
-	peak        int64 // bytes
-}
+// bulkCost is the processor time that a server spent on a load and on an index.
+type bulkCost struct{ copy, index time.Duration }
 
 // measureBulk loads a table by COPY and indexes it, in simulate serve and in PostgreSQL.
-func measureBulk(binary string) ([]target, error) {
-	few, err := bulkInSimulator(binary, fewRows)
+func measureBulk(binary string) error {
+	var ours bulkCost
+	err := serve(binary, threeNodes, "cockroachdb", func(url string, pid int) (err error) {
+		// The pause lets intent resolution, compactions and statistics finish, so that they count.
+		ours, err = loadAndIndex(url, pid, bulkRows, "SELECT pg_sleep(5)")
+		return err
+	})
 	if err != nil {
-		return nil, err
-	}
-	many, err := bulkInSimulator(binary, manyRows)
-	if err != nil {
-		return nil, err
+		return err
 	}
 	pg, err := postgres.Launch()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer pg.Stop()
-	reference, err := loadAndIndex(pg.ConnString(), pg.PID(), manyRows, "SELECT 1")
+	theirs, err := loadAndIndex(pg.ConnString(), pg.PID(), bulkRows, "SELECT 1")
 	if err != nil {
-		return nil, fmt.Errorf("PostgreSQL: %w", err)
+		return fmt.Errorf("PostgreSQL: %w", err)
 	}
-	ratio := func(measure string, ours, theirs time.Duration, limit float64) target {
-		r := ours.Seconds() / theirs.Seconds()
-		return target{measure, fmt.Sprintf("%.1f times (%.1f s, %.2f s)", r, ours.Seconds(), theirs.Seconds()), fmt.Sprintf("at most %g times", limit), r <= limit}
-	}
-	return []target{
-		ratio("COPY of 1,000,000 rows, against PostgreSQL", many.copy, reference.copy, maxBulkRatio),
-		ratio("index on them, against PostgreSQL", many.index, reference.index, maxBulkRatio),
-		{"peak memory of COPY and index", fmt.Sprintf("%d MB", many.peak/1e6), "at most 1500 MB", many.peak <= maxBulkMemory},
-		ratio("COPY of 1,000,000 rows, against 100,000", many.copy, few.copy, maxGrowth),
-		ratio("index on 1,000,000 rows, against 100,000", many.index, few.index, maxGrowth),
-	}, nil
+	fmt.Printf("COPY: %.2f s\nCOPY in PostgreSQL: %.2f s\n", ours.copy.Seconds(), theirs.copy.Seconds())
+	fmt.Printf("index: %.2f s\nindex in PostgreSQL: %.2f s\n", ours.index.Seconds(), theirs.index.Seconds())
+	return nil
 }
 
-// bulkInSimulator runs loadAndIndex on a new simulate serve.
-func bulkInSimulator(binary string, rows int) (c bulkCost, err error) {
-	peak, err := serve(binary, threeNodes, "cockroachdb", func(url string, pid int) (err error) {
-		// The pause lets intent resolution, compactions and statistics finish, so that they count.
-		c, err = loadAndIndex(url, pid, rows, "SELECT pg_sleep(5)")
-		return err
-	})
-	c.peak = peak
-	return c, err
-}
-
-// serve calls use with a new simulate serve, and returns its peak memory. scenario is the text of a
-// scenario, or empty for the default.
-func serve(binary, scenario, dialect string, use func(url string, pid int) error) (peak int64, err error) {
+// serve calls use with a new simulate serve. scenario is the text of a scenario, or empty for the default.
+func serve(binary, scenario, dialect string, use func(url string, pid int) error) error {
 	dir, err := os.MkdirTemp("", "serve")
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer os.RemoveAll(dir)
 	cmd := exec.Command(binary, "serve", "-dialect", dialect, "-pace", "fast", "-listen", "127.0.0.1:0", "-out", dir)
 	if scenario != "" {
 		path := filepath.Join(dir, "scenario.toml")
 		if err := os.WriteFile(path, []byte(scenario), 0o644); err != nil {
-			return 0, err
+			return err
 		}
 		cmd.Args = append(cmd.Args, "-scenario", path)
 	}
@@ -114,7 +84,7 @@ func serve(binary, scenario, dialect string, use func(url string, pid int) error
 		err = cmd.Start()
 	}
 	if err != nil {
-		return 0, err
+		return err
 	}
 	line, _ := bufio.NewReader(stdout).ReadString('\n')
 	if _, url, ok := strings.Cut(strings.TrimSpace(line), "psql "); ok {
@@ -123,10 +93,8 @@ func serve(binary, scenario, dialect string, use func(url string, pid int) error
 		err = fmt.Errorf("%s printed no address: %q", cmd, line)
 	}
 	err = errors.Join(err, cmd.Process.Kill()) // the checks at the end of a session are not measured
-	if waitErr := cmd.Wait(); cmd.ProcessState == nil {
-		return 0, waitErr
-	}
-	return process.PeakMemory(cmd.ProcessState), err
+	_ = cmd.Wait()                             // reports the kill
+	return err
 }
 
 // loadAndIndex measures the processor time of a server, whose processes descend from pid. Each step

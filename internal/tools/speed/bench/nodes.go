@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -41,8 +40,8 @@ func (c contestant) cpuTime() (total time.Duration, err error) {
 	return total, err
 }
 
-// compete returns the target that we do goal times the peer's operations per processor second.
-func compete(work, peerName string, goal float64, ours, peer contestant) (target, error) {
+// compete prints the ratio of our operations per processor second to the peer's.
+func compete(work, peerName string, ours, peer contestant) error {
 	var ops, seconds [2]float64
 	for turn := range 2 * rounds {
 		side := []contestant{ours, peer}[turn%2]
@@ -50,13 +49,14 @@ func compete(work, peerName string, goal float64, ours, peer contestant) (target
 		n, err := side.work()
 		after, errAfter := side.cpuTime()
 		if err = errors.Join(errBefore, err, errAfter); err != nil {
-			return target{}, fmt.Errorf("%s: %w", work, err)
+			return fmt.Errorf("%s: %w", work, err)
 		}
 		ops[turn%2] += float64(n)
 		seconds[turn%2] += (after - before).Seconds()
 	}
 	a, b := ops[0]/seconds[0], ops[1]/seconds[1]
-	return target{work + ", per processor second", fmt.Sprintf("%.2f times %s (%.0f, %.0f)", a/b, peerName, a, b), fmt.Sprint(goal, " times"), a >= goal*b}, nil
+	fmt.Printf("%s: %.2f times %s (%.0f and %.0f per processor second)\n", work, a/b, peerName, a, b)
+	return nil
 }
 
 // startNodes starts or restarts real nodes. cfg has the store folder and the settings of the cluster.
@@ -171,26 +171,26 @@ func readKey(c kvClient, key string) error {
 }
 
 // measureEtcd compares three real nodes, used through SQL, with three nodes of etcd.
-func measureEtcd(binary string) ([]target, error) {
+func measureEtcd(binary string) error {
 	dir := binary + "-etcd"
-	defer os.RemoveAll(dir)
 	var etcd etcdCluster
 	defer etcd.stop()
 	if err := etcd.start(dir); err != nil {
-		return nil, err
+		return err
 	}
 	nodes, pids, err := startNodes(binary, kvNodes, node.Config{Store: dir})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer nodes.Kill()
 	var ours, theirs kvLoad
 	defer ours.close()
 	defer theirs.close()
 	if err := errors.Join(ours.open(func(i int) (kvClient, error) { return connectSQL(nodes.URL(i)) }), theirs.open(etcd.connect)); err != nil {
-		return nil, err
+		return err
 	}
-	writes, writeErr := compete("writes of one key", "etcd", 1.5, contestant{pids, ours.round(writeKey)}, contestant{etcd.pids(), theirs.round(writeKey)})
-	reads, readErr := compete("consistent reads of one key", "etcd", 2, contestant{pids, ours.round(readKey)}, contestant{etcd.pids(), theirs.round(readKey)})
-	return []target{writes, reads}, errors.Join(writeErr, readErr)
+	if err := compete("writes", "etcd", contestant{pids, ours.round(writeKey)}, contestant{etcd.pids(), theirs.round(writeKey)}); err != nil {
+		return err
+	}
+	return compete("reads", "etcd", contestant{pids, ours.round(readKey)}, contestant{etcd.pids(), theirs.round(readKey)})
 }

@@ -1,0 +1,5 @@
+package empty
+
+import "testing"
+
+func TestEmpty(*testing.T) {}
