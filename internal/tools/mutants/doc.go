@@ -64,7 +64,8 @@
 //
 // In a table, "runs" counts the runs until a check failed, with their processor time. "More than N"
 // means that N runs did not catch the mutant, and "-" that it was not swept. "Scenario" made the
-// catch; "?" means that the row's measurement did not record it.
+// catch; "?" means that the row's measurement did not record it. "Commit" is that of the measurement,
+// with "+" for uncommitted changes. Once the code differs from it, -table marks a miss as not measured.
 //
 //	go run ./internal/tools/mutants -contributions -dir internal/tools/mutants/patches,internal/tools/mutants/bugs,internal/tools/mutants/upgrades
 //

@@ -50,7 +50,7 @@ func TestEachHarmHasItsTableAndSummary(t *testing.T) {
 	if err := writeFile(doc, []byte(harmsClients.tableHead()+"\n|-|\n| a | old |\n\n"+harmsChecks.tableHead()+"\n|-|\n")); err != nil {
 		t.Fatal(err)
 	}
-	if err := UpdateTable(doc, scores); err != nil {
+	if err := UpdateTable(doc, "?", scores); err != nil {
 		t.Fatal(err)
 	}
 	text, err := os.ReadFile(doc)

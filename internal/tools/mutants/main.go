@@ -250,7 +250,12 @@ func withoutSweeps(mutants []Mutant) (tested []Mutant) {
 	return tested
 }
 
+// measureAll measures the mutants, prints their scores, and writes them into the document of -table.
 func measureAll(c Config, mutants []Mutant, stdout io.Writer) (int, error) {
+	commit := ""
+	if c.Table != "" {
+		commit = checkout(c.Root).label() // before the sweeps, which may take hours
+	}
 	lab, err := NewLab(c)
 	if err != nil {
 		return 0, err
@@ -284,5 +289,5 @@ func measureAll(c Config, mutants []Mutant, stdout io.Writer) (int, error) {
 	if err := PrintTable(stdout, scores); err != nil || c.Table == "" {
 		return code, err
 	}
-	return code, UpdateTable(c.Table, scores)
+	return code, UpdateTable(c.Table, commit, scores)
 }

@@ -19,17 +19,15 @@ const (
 )
 
 // UpdateTable writes the scores into a Markdown document, which has one table for each harm, ordered
-// by ID. Each new row names the commit of the document's checkout. Other rows stay, also that of a
+// by ID. Each new row names the given commit. Other rows stay, also that of a
 // mutant that could not be measured, but those that missed their mutant on other code stop claiming it.
-func UpdateTable(name string, scores []Score) error {
+func UpdateTable(name, commit string, scores []Score) error {
 	text, err := os.ReadFile(name)
 	if err != nil {
 		return err
 	}
 	lines := strings.Split(string(text), "\n")
-	repo := checkout(filepath.Dir(name))
-	retractOldMisses(lines, repo)
-	commit := repo.label()
+	retractOldMisses(lines, checkout(filepath.Dir(name)))
 	for _, s := range scores {
 		if s.Broken != nil {
 			continue

@@ -33,7 +33,7 @@ func TestMissIsRetractedWhenCodeChanges(t *testing.T) {
 	}
 	update := func(scores []Score, wantRows ...string) {
 		t.Helper()
-		if err := UpdateTable(doc, scores); err != nil {
+		if err := UpdateTable(doc, checkout(root).label(), scores); err != nil {
 			t.Fatal(err)
 		}
 		text, _ := os.ReadFile(doc)
