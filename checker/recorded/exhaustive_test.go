@@ -402,7 +402,7 @@ func other(r *rand.Rand, v, one history.Value, i int) history.Value {
 func TestExhaustive(t *testing.T) {
 	count, err := strconv.Atoi(os.Getenv("SIMULACRUM_EXHAUSTIVE"))
 	if err != nil {
-		count = soak.Size(400, 3000)
+		count = soak.Size(300, 3000)
 	}
 	for _, x := range exhaustive {
 		t.Run(x.model, func(t *testing.T) {

@@ -97,9 +97,9 @@ func (e *endless) Read(b []byte) (int, error) {
 	if e.n <= 0 {
 		return 0, io.EOF
 	}
-	n := 0
+	n := copy(b, e.text)
 	for n < len(b) {
-		n += copy(b[n:], e.text)
+		n += copy(b[n:], b[:n])
 	}
 	e.n -= n
 	return n, nil
@@ -109,7 +109,8 @@ func (e *endless) Read(b []byte) (int, error) {
 func TestOpenLimits(t *testing.T) {
 	soak.Slow(t)
 	// gzip expands about 1,000 times at most, which is the limit, and exceeds it only in some releases of Go.
-	bomb := packed(t, strings.Repeat(oneWrite+strings.Repeat(" ", 30<<20), 3), byZstd)
+	// A zstd file may have several frames, so one is compressed and then repeated.
+	bomb := strings.Repeat(packed(t, oneWrite+strings.Repeat(" ", 1<<20), byZstd), 90)
 	for name, c := range map[string]struct {
 		in   io.Reader
 		want string
@@ -124,6 +125,9 @@ func TestOpenLimits(t *testing.T) {
 		"zip":              {strings.NewReader("PK\x03\x04abcdef"), "decompress it first"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if c.want == "longer than" {
+				soak.Only(t) // history.TestEventSizeLimit tests this limit without parsing 64 MB
+			}
 			if _, err := Open(Stdin, c.in, "", history.Registers); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%v, want %q", err, c.want)
 			}

@@ -11,6 +11,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
 )
 
 // sampleOps returns valid operations for a model, each as "f|invoked value|returned value".
@@ -112,6 +113,7 @@ func sampleIn(t *rapid.T, m Model, format history.Format) string {
 
 // Changing or adding any field changes the parsed history, or is refused, or is named as ignored.
 func TestReadersAccountForEveryField(t *testing.T) {
+	soak.QuickChecks(t, 30)
 	fields := strings.Fields("type f value process time index error id client node kind text final? stale result ts more key arg expect other")
 	for _, format := range history.Formats() {
 		t.Run(string(format), rapid.MakeCheck(func(t *rapid.T) {

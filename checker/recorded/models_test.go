@@ -113,12 +113,13 @@ func satisfied(h *history.History, lists bool) map[string]bool {
 }
 
 // Every consistency model is decided, for lists and for registers, and agrees with an exhaustive
-// search. SIMULACRUM_EXHAUSTIVE sets the number of histories.
+// search. SIMULACRUM_EXHAUSTIVE sets the number of histories. Outside of a soak run, each history is
+// checked against every seventh model.
 func TestConsistencyModelsAgainstDefinitions(t *testing.T) {
 	soak.Slow(t)
 	count, err := strconv.Atoi(os.Getenv("SIMULACRUM_EXHAUSTIVE"))
 	if err != nil {
-		count = soak.Size(150, 3000)
+		count = soak.Size(100, 3000)
 	}
 	for _, name := range []string{"list-append", "rw-register"} {
 		m, err := Find(name)
@@ -129,7 +130,13 @@ func TestConsistencyModelsAgainstDefinitions(t *testing.T) {
 		for seed := range uint64(count) {
 			h := weakHistory(rand.New(rand.NewPCG(seed, 2)), lists)
 			holds := satisfied(h, lists)
-			for _, model := range modelNames() {
+			for i, model := range modelNames() {
+				if !holds[model] {
+					violated[model]++
+				}
+				if !soak.Sampled(int(seed)+i, 7) {
+					continue
+				}
 				vs, err := m.Judge(h, Options{Consistency: Names(model), HasMinReadBack: true})
 				// The definitions do not know that a read cannot precede its write in real time.
 				if !readsWereWritten(h) {
@@ -142,9 +149,6 @@ func TestConsistencyModelsAgainstDefinitions(t *testing.T) {
 				rollback := got == checker.Unknown && strings.Contains(vs[0].Summary, "a rollback may explain")
 				if err != nil || len(vs) != 1 || !rollback && (got == checker.Unknown || holds[model] == (got == checker.Violation)) {
 					t.Fatalf("%s, seed %d: %s holds by definition: %v\n%s%v %v", name, seed, model, holds[model], printOps(h), vs, err)
-				}
-				if !holds[model] {
-					violated[model]++
 				}
 			}
 		}

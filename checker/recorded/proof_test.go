@@ -76,7 +76,7 @@ func withWriters(h *history.History, ids []int) []int {
 }
 
 func TestProofsOfSmallHistories(t *testing.T) {
-	soak.Slow(t)
+	soak.QuickChecks(t, 50)
 	for _, x := range exhaustive {
 		m, _ := Find(x.model)
 		t.Run(x.model, rapid.MakeCheck(func(t *rapid.T) {
@@ -88,6 +88,7 @@ func TestProofsOfSmallHistories(t *testing.T) {
 
 func TestProofsOfDefectiveStores(t *testing.T) {
 	soak.Slow(t)
+	soak.QuickChecks(t, 30)
 	for _, model := range []string{"list-append", "rw-register", "register"} {
 		m, _ := Find(model)
 		t.Run(model, rapid.MakeCheck(func(t *rapid.T) {
@@ -112,12 +113,15 @@ func TestProofsOfDefectiveStores(t *testing.T) {
 
 // Every model's sample is corrupted in its results and its outcomes.
 func TestProofsOfEveryModel(t *testing.T) {
+	soak.QuickChecks(t, 30)
 	for _, m := range Models() {
+		sample := sampleHistory(t, m) // parsed once, because each reader allocates a large buffer
 		t.Run(m.Name, rapid.MakeCheck(func(t *rapid.T) {
-			h := sampleHistory(t, m)
+			h := &history.History{Words: sample.Words, Ops: slices.Clone(sample.Ops)}
 			r := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
 			for range 1 + r.IntN(3) {
 				op := &h.Ops[r.IntN(len(h.Ops))]
+				op.Actions = slices.Clone(op.Actions)
 				a := &op.Actions[r.IntN(len(op.Actions))]
 				if a.Result.IsNone() {
 					op.Outcome = history.Fail

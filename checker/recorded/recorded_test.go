@@ -1,6 +1,7 @@
 package recorded
 
 import (
+	"bytes"
 	"os"
 	"strings"
 	"testing"
@@ -51,11 +52,15 @@ func judge(model string, text []byte, o Options) ([]checker.Verdict, error) {
 	if err != nil {
 		return nil, err
 	}
-	format, err := history.Detect(text)
+	file, err := history.NewText(bytes.NewReader(text))
 	if err != nil {
 		return nil, err
 	}
-	h, err := history.ReadAs(text, format, m.Shape)
+	format, err := file.Detect()
+	if err != nil {
+		return nil, err
+	}
+	h, err := file.Read(format, m.Shape)
 	if err != nil {
 		return nil, err
 	}
