@@ -17,6 +17,7 @@ const (
 	circularFlow  = "10-19: append x 1, r y = [1]; b 10-19: append y 1, r x = [1]"
 	readSkew      = "10-19: append x 1, append y 1; b 10-19: r x = [], r y = [1]"
 	writeSkew     = "10-19: r x = [], append y 1; b 10-19: r y = [], append x 1"
+	longFork      = "c: append u 1; d: append v 1; e: r u = [1], r v = []; f: r u = [], r v = [1]"
 	causalReverse = "c 5-90: r x = [], r y = [1]; append x 1; b: append y 1"
 )
 
@@ -50,6 +51,8 @@ func TestAllowedAnomalies(t *testing.T) {
 		{"list-append", readSkew + manyReads, only("internal"), ok, "ignored: G-single"},
 		{"list-append", readSkew + manyReads, Options{Consistency: "consistent-view", Anomalies: "-G-single"}, ok, "ignored: G-single"},
 		{"list-append", readSkew + ", r z = [9]", Options{Anomalies: "-G-single", Partial: true}, ok, "ignored: G-single;"},
+		// The model allows the long fork, and -anomalies the read skew.
+		{"list-append", readSkew + "; " + longFork, Options{Consistency: "consistent-view", Anomalies: "-G-single"}, unknown, "may hide other"},
 	})
 }
 

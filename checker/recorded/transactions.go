@@ -165,8 +165,9 @@ func ruledOut(r graph.Result, model string) bool {
 	})
 }
 
-// between judges a model that package graph does not decide. It holds if a stronger model does,
-// which is quick to confirm and has a certificate. Otherwise package weak decides it.
+// between judges a model that package graph does not decide. It first checks a stronger model, which
+// is quick and has a certificate. That settles the verdict if it holds, or if it fails with an
+// anomaly that both the model and -anomalies forbid. Otherwise package weak decides.
 func (j *judgement) between() checker.Verdict {
 	var stronger string
 	for _, model := range modelNames() {
@@ -183,7 +184,11 @@ func (j *judgement) between() checker.Verdict {
 		v.Summary += "; " + stronger + " implies " + j.model
 		return v
 	}
-	if v.Valid == checker.Violation && ruledOut(r, j.model) {
+	// One anomaly must be forbidden by both the model and -anomalies. It is not enough that each
+	// of them forbids a different one.
+	wanted := r
+	wanted.Anomalies = slices.DeleteFunc(slices.Clone(r.Anomalies), func(a graph.Anomaly) bool { return !j.o.wanted(a.Name) })
+	if v.Valid == checker.Violation && ruledOut(wanted, j.model) {
 		v.Summary += j.blame(r)
 		return v
 	}
