@@ -36,9 +36,14 @@ func TestAllowedAnomalies(t *testing.T) {
 		{"list-append", oneAppend, only("-G-single-realtime"), ok, "not tested: G-single-realtime\n"},
 		{"list-append", oneAppend, only(Names("").And(graph.Names()...)), ok, "!not tested"},
 		{"list-append", oneAppend, only("G1"), ok, "!cannot show"},
+		{"list-append", circularFlow, only("G1c"), violation, ""},
 		{"list-append", readSkew, only("G-single"), violation, "!not tested"},
 		{"list-append", readSkew, Options{Consistency: "read-committed", Anomalies: "G-single"}, violation, "!none found"},
 		{"rw-register", "r x = 1; w x 1", Options{Consistency: "read-committed", Anomalies: "-future-read"}, ok, ""},
+
+		// The graph reports only an internal anomaly here, which must not mask a forbidden one.
+		{"list-append", "append x 1; b 12-20: r x = [1], r x = []", only("G-single"), violation, "G-single"},
+		{"list-append", "append x 1; b 12-20: r x = [1], r x = [], append x 2", only("lost-update"), violation, "lost-update"},
 
 		// Cycles that the weakest sufficient model allows are not even looked for.
 		{"list-append", twice(writeSkew), only("G-single"), ok, "!ignored"},

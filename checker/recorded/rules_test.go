@@ -141,8 +141,11 @@ func TestRevisions(t *testing.T) {
 }
 
 func TestRegistersAndTheirOptions(t *testing.T) {
+	racing := strings.Join(counted("c%d 1-9: w x %[1]d; d%[1]d 1-9: w x %[1]d", 1, 3), "; ") + "; r x = 1; r x = 2"
 	checkVerdicts(t, []verdictCase{
 		{"register", "w x 1; b: r x = 1", defaults, ok, "Tested:linearizable"},
+		{"register", racing, defaults, violation, ""},
+		{"register", racing, Options{Steps: 1}, unknown, ""},
 		{"register", "r x = 1", Options{Initial: ":a"}, violation, ""},
 		{"counter", "inc x -1; r x = 0", Options{Initial: "-9223372036854775808"}, unknown, "64 bits"},
 		// A client with several operations in flight has no order between a return and a call at one time.
@@ -156,11 +159,12 @@ func TestRegistersAndTheirOptions(t *testing.T) {
 func TestMissingOperations(t *testing.T) {
 	checkVerdicts(t, []verdictCase{
 		{"register", "w x 1; r x = nil", incomplete, violation, ""},
+		{"register", "w x 1; r x = 5", Options{Incomplete: true, Initial: "5"}, violation, ""},
 		{"register", "w x 1; w x 2; r x = 1; r x = 1", incomplete, violation, ""},
 		{"cas-register", "w x 1; r x = 2; fail: cas x 7 → 8", incomplete, ok, "assumed 1 missing write"},
 		{"cas-register", "w x 1; r x = 1; refused: cas x 1 → 2", incomplete, ok, "before compare-and-sets that failed"},
 		{"counter", "inc x 3; inc x -1; r x = 0", incomplete, unknown, "may explain"},
-		{"watch", "w x 7 = 1; w x 8 = 2; r x 0 = {x:[2 8]}", incomplete, unknown, "(?m)^(ok|not judged)"},
+		{"watch", "w x 7 = 1; w x 8 = 2; r x 0 = {x:[2 8]}", incomplete, unknown, "!not judged.*may explain"},
 	})
 }
 

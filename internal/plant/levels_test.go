@@ -67,7 +67,7 @@ func TestTransactionsThatFitAShape(t *testing.T) {
 		{writeSkew()[1], "r x = nil, w y 1; w x 2; r x = 2, r y = 1", true},
 
 		// Conditions and scans are reads. A register's own write hides those of others.
-		{update, "w x 1; w x 2", false},
+		{update, "r x = nil, w x 1; b fail 12-20: w x 2", false},
 		{update, "cas x nil → 1; cas x 1 → 2", true},
 		{update, "w x 1, r x = 1; w x 2, r x = 2", false},
 		{update, "append x 1, r x = [1]; append x 2, r x = [1 2]", true},
