@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -23,7 +24,7 @@ func TestSwarmAimsAtApplications(t *testing.T) {
 	}
 	var kinds []Kind
 	var probes []env.Probe
-	for seed := range uint64(40) {
+	for seed := range soak.Size[uint64](12, 40) {
 		plan := Swarm(rand.New(rand.NewPCG(seed, 0)), b)
 		if _, err := plan.Check(topo); err != nil {
 			t.Fatal(err)

@@ -204,7 +204,7 @@ func TestGolden(t *testing.T) {
 // A seed draws one plan, whatever was drawn before it; over many seeds every
 // family and every kind occurs, at probes as well, and all bounds are kept.
 func TestSwarm(t *testing.T) {
-	count, seeds := map[string]int{}, soak.Size(200, 1000)
+	count, seeds := map[string]int{}, soak.Size(60, 1000)
 	for seed := range uint64(seeds) {
 		topo := nine()
 		if seed%2 == 0 {
@@ -219,8 +219,10 @@ func TestSwarm(t *testing.T) {
 			b.BeyondMaxOffset = true
 		}
 		p := Swarm(stream(seed), b)
-		if again := Swarm(stream(seed), b); again.String() != p.String() {
-			t.Fatalf("seed %d drew\n%sand then\n%s", seed, p, again)
+		if seed < soak.Size[uint64](12, 1000) {
+			if again := Swarm(stream(seed), b); again.String() != p.String() {
+				t.Fatalf("seed %d drew\n%sand then\n%s", seed, p, again)
+			}
 		}
 		back, err := ParsePlan(p.String())
 		if err != nil || !reflect.DeepEqual(back.Faults, p.Faults) {
@@ -302,7 +304,7 @@ func TestSwarm(t *testing.T) {
 		want = append(want, s.String())
 	}
 	for _, w := range want {
-		if count[w] < seeds/100 {
+		if count[w] < max(1, seeds/100) {
 			t.Errorf("%s: only %d in %d seeds", w, count[w], seeds)
 		}
 	}
@@ -315,7 +317,7 @@ func TestSwarm(t *testing.T) {
 // After the window of any plan everything is as it was, every process lives, and
 // each fault that began has a report; those that did nothing say why.
 func TestRunnerHealsEverything(t *testing.T) {
-	for seed := range soak.Size[uint64](100, 300) {
+	for seed := range soak.Size[uint64](40, 300) {
 		topo := twelve()
 		b := bounds(topo)
 		b.BeyondMaxOffset = true

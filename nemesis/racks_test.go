@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"simulacrum/internal/soak"
 )
 
 // racked is a zone of six nodes, which stand in three racks in turn, and a client.
@@ -76,7 +78,8 @@ func TestRackIsAPlace(t *testing.T) {
 // Seeds draw racks where there are some: to lose power, to be cut off, and to be hit otherwise.
 func TestSwarmDrawsRacks(t *testing.T) {
 	topo, count := racked(6), map[Family]int{}
-	for seed := range uint64(300) {
+	seeds := soak.Size(60, 300)
+	for seed := range uint64(seeds) {
 		p := Swarm(stream(seed), bounds(topo))
 		if _, err := p.Check(topo); err != nil {
 			t.Fatal(err)
@@ -88,8 +91,8 @@ func TestSwarmDrawsRacks(t *testing.T) {
 		}
 	}
 	for _, f := range []Family{Process, Power, Network, Disk} {
-		if count[f] < 10 {
-			t.Errorf("%s: only %d racks in 300 seeds", f, count[f])
+		if count[f] < seeds/30 {
+			t.Errorf("%s: only %d racks in %d seeds", f, count[f], seeds)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -20,14 +21,15 @@ func replicatedBounds() Bounds {
 	}
 }
 
-// replicatedPlans returns the plans of some seeds within replicatedBounds.
-func replicatedPlans() (all []*Plan, topo Topology) {
+// replicatedPlans returns the plans of some seeds within replicatedBounds. Tests share them, and must
+// not change them.
+var replicatedPlans = sync.OnceValues(func() (all []*Plan, topo Topology) {
 	b := replicatedBounds()
 	for seed := range uint64(200) {
 		all = append(all, Swarm(stream(seed), b))
 	}
-	return all, b.Model.Topology
-}
+	return slices.Clip(all), b.Model.Topology
+})
 
 func TestDrawnFaultsRespectMembers(t *testing.T) {
 	plans, topo := replicatedPlans()
