@@ -21,6 +21,8 @@ func TestAwaits(t *testing.T) {
 	check("after the choice", [...]bool{true, false, true, true})
 	x.report.Hits = make([]Hit, 1)
 	check("after the last repetition", [...]bool{false, false, true, true})
+	r.races = &raceMatrix{}
+	check("with races, which count all visits", [...]bool{true, true, true, true})
 	r.over = true
 	check("after healing", [4]bool{})
 }
