@@ -36,6 +36,8 @@ func TestExcuses(t *testing.T) {
 		{"at T+10s partition isolate region:east for 5s", all, "", "c1 10s-15s"},
 		{"at T+10s partition isolate n1 for 5s", all, "", ""}, // c1 has others to ask
 		{"at T+10s partition isolate c2 for 5s", all, "", "c2 10s-15s"},
+		{"at T+10s partition isolate c2 for 5s\nat T+12s crash n1 for 1s", all, "", "c2 10s-15s"},
+		{"at T+10s partition halves c1|c2 for 1s times=2 every=2s", all, "", ""}, // no voter is on a flapping link
 		{"at T+10s partition halves n1,c1|n2 for 5s", all, "", ""},
 		{"at T+10s partition one-way region:east|region:west,region:north for 5s", all, "", "c1 10s-15s"},
 		{"at T+10s partition isolate region:east for 5s\nat T+12s crash n2 for 5s", all, "no quorum of n1,n2,n3 12s-15s", "c1 10s-12s"},

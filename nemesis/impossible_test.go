@@ -17,6 +17,7 @@ func TestImpossible(t *testing.T) {
 		{"at T+1s move-replica r1", ""},
 		{"at T+1s lose-disk n1\nat T+2s crash n1,n2 for 1s", "destroyed n1"},
 		{"at T+1s lose-disk n1\nat T+2s crash all for 1s", ""},
+		{"at T+1s lose-disk n1\nat T+2s reset n1", ""},
 		{"at T+1s lose-disk n1 spare=quorum\nat T+2s crash n1 for 1s", ""},
 		{"at T+3s lose-disk n1\nat T+2s crash n1 for 1s", ""},
 	} {

@@ -18,6 +18,9 @@ func TestLosses(t *testing.T) {
 		{"partition isolate n1,c1 for 2s", "node n1,c1 10s", ""},
 		{"power-loss n1,n2 for 2s", "nodes n1,n2 10s", ""},
 		{"crash c1 for 2s", "", ""},
+		{"crash zone:east/a for 2s", "zone zone:east/a 10s", ""},
+		{"stop all for 2s stagger=20s", "node n1 10s, node n2 30s", ""},
+		{"bit-rot n1 for 2s", "", "10s-12.000000001s"}, // others serve as soon as the node has gone
 		{"partition isolate c1 for 2s", "", ""},
 		{"partition halves n1|n2 for 2s", "", "10s-12s"},
 		{"degrade n1 for 2s delay=20ms", "", "10s-12s"},
