@@ -82,7 +82,7 @@ func TestSpreadPrefersZonesAndObeysConstraints(t *testing.T) {
 	if got := fmt.Sprint(Spread(topo, 2, nil), Spread(topo, 0, nil)); got != "[[n1 n3] [n2 n3]] []" {
 		t.Errorf("got %s", got)
 	}
-	// Sampled sets start with one node in each region, and must be mended to have three in the first.
+	// Sampled sets start with one node in each region, and must be repaired to have three in the first.
 	topo.Nodes = nil
 	for i := range 21 {
 		topo.Nodes = append(topo.Nodes, Place{Name: fmt.Sprint("n", i), Region: fmt.Sprint(i / 3)})

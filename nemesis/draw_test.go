@@ -77,11 +77,16 @@ func TestDrawnClockJumpsApproachMaxOffset(t *testing.T) {
 // A reboot is a crash during which the clock jumps: mostly at the jump back.
 func TestDrawnReboots(t *testing.T) {
 	s := databaseSample(t, func(g *swarm) { g.reboots(g.Families) })
-	downAt := func(at time.Duration, crash Fault) bool {
-		return crash.Kind == Crash && crash.At.T < at && at < crash.At.T+crash.For
+	for _, ahead := range []bool{false, true} {
+		s.pairs(ClockOffset, inSome, "the node is down when its clock jumps back", func(set, crash Fault) bool {
+			back := set.At.T
+			if ahead {
+				back += set.For
+			}
+			long := set.For > time.Second // so that no crash spans both jumps
+			return long && (set.By > 0) == ahead && crash.Kind == Crash && crash.At.T < back && back < crash.At.T+crash.For
+		})
 	}
-	s.pairs(ClockOffset, inSome, "down when set back", func(set, crash Fault) bool { return set.By < 0 && downAt(set.At.T, crash) })
-	s.pairs(ClockOffset, inSome, "down when corrected", func(set, crash Fault) bool { return set.By > 0 && downAt(set.At.T+set.For, crash) })
 	s.plans(inNone, `by=-[\d.]+s`)
 	s.families(Clock).drawsNothing()
 	s.without(ClockOffset).drawsNothing()

@@ -194,7 +194,7 @@ func TestDrawnFinalizedUpgrades(t *testing.T) {
 		`^(at T\+[1-5]\..*\n)+$`,                          // in the first quarter of the window
 	)
 	// A rollback in the first quarter would prevent the finalization.
-	steps.plans(inNone, `^(.*version=2\n){3}.*finalize.*\nat T\+[1-5]\..*version=1\n$`)
+	steps.nodes(1).plans(inNone, `finalize.*\nat T\+[1-5]\..*version=1\n$`)
 
 	aimed := upgradeSample(t, 2, true)
 	aimed.plans(inSome, `#\d upgrade n\d .*version=1`, `#\d power-loss for`, `"received" any #\d disk-sync-error`, `#1 (crash|pause) n\d`)
