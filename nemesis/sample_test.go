@@ -82,9 +82,10 @@ func (s *sample) given(plan string) *sample {
 	return s.with(func(b *Bounds) { b.Given = planOf(s.t, plan) })
 }
 
-// nodes returns the sample for the first n nodes.
+// nodes returns the sample for the first n nodes. It drops the groups, since the swarm refuses every
+// fault if they need more nodes.
 func (s *sample) nodes(n int) *sample {
-	return s.with(func(b *Bounds) { b.Model.Topology.Nodes = b.Model.Topology.Nodes[:n] })
+	return s.with(func(b *Bounds) { b.Model.Topology.Nodes, b.Model.Groups = b.Model.Topology.Nodes[:n], nil })
 }
 
 func (s *sample) maxDown(n int) *sample { return s.with(func(b *Bounds) { b.MaxDown = n }) }
