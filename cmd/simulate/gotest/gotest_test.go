@@ -29,8 +29,8 @@ func TestPassingPackage(t *testing.T) {
 
 func TestFailureIsRepeatedExactly(t *testing.T) {
 	soak.Slow(t)
-	first := simulateTest(t, "-run Loses -seeds 1-50 -jobs 2 ./testdata/counter", run.ExitSafety,
-		`(?s)^--- FAIL: TestLosesIncrements .*the counter is \d\n.*seed \d+, trace \w{16}\nFAIL\nsimulate test -seed \d+ -run=Loses \S+/counter\n$`)
+	first := simulateTest(t, "-run Loses -seeds 1-50 -jobs 2 -out "+t.TempDir()+" ./testdata/counter", run.ExitSafety,
+		`(?s)^--- FAIL: TestLosesIncrements .*the counter is \d\n.*seed \d+, trace \w{16}\nFAIL\nsimulate test -seed \d+ -out=\S+ -run=Loses \S+/counter\n$`)
 	_, command, _ := strings.Cut(first, "\nsimulate test ")
 	simulateTest(t, command, run.ExitSafety, "^"+regexp.QuoteMeta(first)+"$")
 }

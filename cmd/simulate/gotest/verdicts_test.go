@@ -38,10 +38,11 @@ func compile(t *testing.T, flags, pkg string) (b binary) {
 }
 
 // expect runs the binary, by default with seed 1, and returns its output. In the pattern, a dot
-// matches newlines too.
+// matches newlines too. Failing seeds are stored beside the binary.
 func (b binary) expect(t *testing.T, args string, exit int, pattern string) string {
 	t.Helper()
 	command, out := newTester(t, "-seed 1 "+args)
+	command.out = filepath.Dir(b.module)
 	p := newPrinter(command.options, command.console, "pkg")
 	for _, err := range []error{command.sweep(p, b.module, b.dir), p.flush(), command.writeProfile()} {
 		if err != nil {
