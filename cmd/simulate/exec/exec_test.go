@@ -3,7 +3,6 @@
 package exec
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -14,85 +13,28 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-
 	"simulacrum/internal/app/inject"
+	_ "simulacrum/internal/roomy"
 	"simulacrum/internal/soak"
+	"simulacrum/internal/source"
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 )
 
-// TestMain runs the test binary as the suite under test if its first argument is "wallet", "script"
-// or "requests".
+// TestMain builds testdata/testsuite, and puts it in PATH.
 func TestMain(m *testing.M) {
-	var err error
-	switch {
-	case len(os.Args) == 3 && os.Args[1] == "wallet":
-		err = wallet(os.Args[2])
-	case len(os.Args) > 2 && os.Args[1] == "script":
-		err = runScript(os.Args[2:])
-	case len(os.Args) > 2 && os.Args[1] == "requests":
-		err = runRequests(os.Args[2:])
-	default:
-		defer serveHolds()()
-		m.Run()
-	}
+	dir, err := os.MkdirTemp("", "testsuite")
 	if err != nil {
-		fmt.Println(err)
-		os.Exit(1)
+		panic(err)
 	}
-}
-
-// wallet migrates, deposits "twice", or makes one deposit with a retry loop that is "naive" or "idempotent".
-func wallet(mode string) error {
-	if mode == "migrate" { // it connects by the PG* variables
-		_, err := query("", "CREATE TABLE deposits (id int, amount int); INSERT INTO deposits VALUES (0, 5); SELECT 0")
-		return err
+	defer os.RemoveAll(dir)
+	if err := source.BuildCommand(".", "./testdata/testsuite", filepath.Join(dir, "testsuite")); err != nil {
+		panic(err)
 	}
-	if mode == "twice" {
-		return depositTwice()
-	}
-	url := os.Getenv("DATABASE_URL")
-	if _, err := query(url, "CREATE TABLE scratch (id int); SELECT 0"); err != nil { // fails if runs share a cluster
-		return err
-	}
-	deposit := "INSERT INTO deposits SELECT 1, 10"
-	if mode == "idempotent" {
-		deposit += " WHERE NOT EXISTS (SELECT 1 FROM deposits WHERE id = 1)"
-	}
-	retry := func(sql string) (result string, err error) {
-		for range 20 {
-			if result, err = query(url, sql); err == nil {
-				break
-			}
-		}
-		return result, err
-	}
-	if _, err := retry(deposit + "; SELECT 0"); err != nil {
-		return err
-	}
-	// The division is 0 only in the PostgreSQL dialect, and the cluster must agree with the host about the time.
-	balance, err := retry(fmt.Sprintf("SELECT sum(amount) + 1 / 2 FROM deposits WHERE abs(extract(epoch FROM now()) - %d) < 3600", time.Now().Unix()))
-	if err == nil && balance != "15" {
-		err = fmt.Errorf("the balance is %s", balance)
-	}
-	return err
-}
-
-// query runs statements on a new connection and returns the first value of the last one.
-func query(url, sql string) (string, error) {
-	ctx := context.Background()
-	c, err := pgx.Connect(ctx, url)
-	if err != nil {
-		return "", err
-	}
-	defer c.Close(ctx)
-	results, err := c.PgConn().Exec(ctx, sql).ReadAll()
-	if err != nil {
-		return "", err
-	}
-	return string(results[len(results)-1].Rows[0][0]), nil
+	os.Setenv("PATH", dir+string(filepath.ListSeparator)+os.Getenv("PATH"))
+	defer serveHolds()()
+	m.Run()
 }
 
 const smallCluster = `name = "small"
@@ -120,7 +62,7 @@ func simulateExec(t *testing.T, dir string, args ...string) (code int, printed s
 }
 
 func walletArgs(mode string, flags ...string) []string {
-	return append(flags, "-setup", run.Quote(os.Args[0])+" wallet migrate", "--", os.Args[0], "wallet", mode)
+	return append(flags, "-setup", "testsuite wallet migrate", "--", "testsuite", "wallet", mode)
 }
 
 func expect(t *testing.T, code, wantCode int, printed string, want ...string) {

@@ -3,7 +3,6 @@
 package exec
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -27,7 +26,7 @@ const holdsVariable = "EXEC_TEST_HOLDS"
 // told of a hold with a shorter limit. Triage relies on such holds to recognize a sleep.
 const suiteSleep = 100 * time.Millisecond
 
-// serveHolds answers isHolding for all runs of this process, until stop is called.
+// serveHolds answers the suites' isHolding for all runs of this process, until stop is called.
 func serveHolds() (stop func()) {
 	var runs sync.Map // from the port of a database to its method Holding
 	observeRun = func(db suite.Target, faults []outside.FaultSpec) (done func()) {
@@ -47,28 +46,4 @@ func serveHolds() (stop func()) {
 	}))
 	os.Setenv(holdsVariable, server.URL)
 	return server.Close
-}
-
-// isHolding reports whether the run that has started this process is holding a connection.
-func isHolding() (holding bool, err error) {
-	response, err := http.Get(os.Getenv(holdsVariable) + "?port=" + os.Getenv("PGPORT"))
-	if err != nil {
-		return false, err
-	}
-	defer response.Body.Close()
-	err = json.NewDecoder(response.Body).Decode(&holding)
-	return holding, err
-}
-
-// awaitHold waits until a connection is held or ended is closed, and reports whether one was held.
-func awaitHold(ended <-chan struct{}) (held bool, err error) {
-	for !held && err == nil {
-		select {
-		case <-ended:
-			return false, nil
-		case <-time.After(5 * time.Millisecond):
-			held, err = isHolding()
-		}
-	}
-	return held, err
 }

@@ -3,18 +3,13 @@
 package exec
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
-
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"simulacrum/internal/soak"
 	"simulacrum/scenarios/runner"
@@ -22,79 +17,8 @@ import (
 	"simulacrum/simtest/run"
 )
 
-// runRequests runs each request on its own connection, and starts the next when it has ended, or
-// when a connection is held during one of its statements that begin with *.
-//
-// In a statement, $ is the request's last result. The statement "on time" fails a request that was
-// held, "in order" one that a later request has passed, and "current" such a one if its result is 0.
-// "after the first" waits until the first request has ended, unless that is held.
-func runRequests(requests []string) error {
-	ctx := context.Background()
-	conns, errs := make([]*pgconn.PgConn, len(requests)), make([]error, len(requests))
-	for i := range conns {
-		conns[i], errs[i] = pgconn.Connect(ctx, "")
-		if errs[i] != nil {
-			return errs[i]
-		}
-		defer conns[i].Close(ctx)
-	}
-	var running sync.WaitGroup
-	var lastEnded atomic.Int64
-	first, endFirst := context.WithCancel(ctx)
-	defer endFirst()
-	for i, request := range requests {
-		turn, startNext := context.WithCancel(ctx)
-		running.Go(func() {
-			if i == 0 {
-				defer endFirst()
-			}
-			defer startNext()
-			defer lastEnded.Store(int64(i))
-			last := ""
-			for sql := range strings.SplitSeq(request, "; ") {
-				switch passed := lastEnded.Load() > int64(i); {
-				case sql == "on time" && turn.Err() != nil, sql == "in order" && passed, sql == "current" && passed && last == "0":
-					errs[i] = errors.Join(errs[i], errors.New("not ok 1 "+sql))
-				case sql == "after the first":
-					_, err := awaitHold(first.Done())
-					errs[i] = errors.Join(errs[i], err)
-				case sql != "on time" && sql != "in order" && sql != "current":
-					r := execMarked(conns[i], strings.ReplaceAll(sql, "$", last), startNext)
-					errs[i] = errors.Join(errs[i], r.Err)
-					if len(r.Rows) > 0 {
-						last = string(r.Rows[0][0])
-					}
-				}
-			}
-		})
-		<-turn.Done()
-	}
-	running.Wait()
-	return errors.Join(errs...)
-}
-
-// execMarked runs a statement of runRequests. If that is marked, it calls onHeld when a hold begins.
-func execMarked(c *pgconn.PgConn, sql string, onHeld func()) (r *pgconn.Result) {
-	sql, marked := strings.CutPrefix(sql, "*")
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		r = c.ExecParams(context.Background(), sql, nil, nil, nil, nil).Read()
-	}()
-	var held bool
-	var err error
-	if marked {
-		held, err = awaitHold(ended)
-	}
-	if held {
-		onHeld()
-	}
-	<-ended
-	r.Err = errors.Join(r.Err, err)
-	return r
-}
-
-// requests returns a shell command that creates the tables t and u, and calls runRequests.
+// requests returns a shell command that creates the tables t and u, and calls runRequests of
+// testdata/testsuite.
 func requests(all ...string) string {
 	return script(createTable+"; CREATE TABLE u (n int)") + " && " + strings.Replace(script(all...), " script ", " requests ", 1)
 }

@@ -3,51 +3,13 @@
 package exec
 
 import (
-	"context"
-	"errors"
-	"fmt"
-	"os"
 	"path/filepath"
 	"testing"
-
-	"github.com/jackc/pgx/v5"
 
 	"simulacrum/internal/soak"
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/run"
 )
-
-// depositTwice makes two deposits that read and then write. The second begins when the first has
-// ended or is held, so only a hold makes them overlap.
-func depositTwice() (err error) {
-	ctx := context.Background()
-	var conns [2]*pgx.Conn
-	for i := range conns {
-		conns[i], err = pgx.Connect(ctx, os.Getenv("DATABASE_URL"))
-		if err != nil {
-			return err
-		}
-		defer conns[i].Close(ctx)
-	}
-	deposit := func(tx pgx.Tx) error {
-		var amount int
-		err := tx.QueryRow(ctx, "SELECT amount FROM deposits WHERE id = $1", 0).Scan(&amount)
-		if err == nil {
-			_, err = tx.Exec(ctx, fmt.Sprint("UPDATE deposits SET amount = ", amount+1))
-		}
-		return err
-	}
-	var firstErr error
-	firstEnded := make(chan struct{})
-	go func() {
-		defer close(firstEnded)
-		firstErr = pgx.BeginFunc(ctx, conns[0], deposit)
-	}()
-	_, err = awaitHold(firstEnded)
-	secondErr := pgx.BeginFunc(ctx, conns[1], deposit)
-	<-firstEnded
-	return errors.Join(err, firstErr, secondErr)
-}
 
 func TestEachRaceFindsLostUpdate(t *testing.T) {
 	soak.Slow(t)

@@ -14,29 +14,11 @@ import (
 	"simulacrum/simtest/run"
 )
 
-// runScript is a suite with one step in each argument. The first word of a step says how it treats errors.
-func runScript(steps []string) error {
-	for _, step := range steps {
-		verb, sql, _ := strings.Cut(step, " ")
-		if verb != "assert" {
-			sql += "; SELECT true"
-		}
-		result, err := query("", sql)
-		if err != nil && verb == "retry" {
-			result, err = query("", sql)
-		}
-		if verb != "ignore" && result != "t" {
-			return fmt.Errorf("FAILED %s: %v", verb, err)
-		}
-	}
-	return nil
-}
-
 const createTable = "do CREATE TABLE t (id serial PRIMARY KEY, n int); INSERT INTO t (n) VALUES (0)"
 
-// script returns a shell command that calls runScript.
+// script returns a shell command that calls runScript of testdata/testsuite.
 func script(steps ...string) string {
-	line := run.Quote(os.Args[0]) + " script"
+	line := "testsuite script"
 	for _, step := range steps {
 		line += " " + run.Quote(step)
 	}

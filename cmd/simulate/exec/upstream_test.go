@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"simulacrum/internal/postgres"
 	"simulacrum/internal/soak"
 	"simulacrum/simtest/cli/output"
@@ -32,13 +34,19 @@ func startServer(t *testing.T) testServer {
 	return s
 }
 
+// query runs statements on a new connection and returns the first value of the last one.
 func (s testServer) query(t *testing.T, sql string) string {
 	t.Helper()
-	result, err := query(s.target, sql)
+	c, err := pgconn.Connect(t.Context(), s.target)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return result
+	defer c.Close(t.Context())
+	results, err := c.Exec(t.Context(), sql).ReadAll()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(results[len(results)-1].Rows[0][0])
 }
 
 // exec runs a shell command as the suite. It checks that the server is left as it was, and that the
