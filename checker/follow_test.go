@@ -185,6 +185,7 @@ func byPorcupine(k *searchKey) Valid {
 
 func TestMethodsAgree(t *testing.T) {
 	soak.Slow(t)
+	soak.QuickChecks(t, 50)
 	for _, model := range searchedModels {
 		t.Run(model, rapid.MakeCheck(func(t *rapid.T) {
 			s, h := drawSimulated(t, model)
@@ -221,6 +222,7 @@ var listedOp = regexp.MustCompile(`\n  op (\d+)`)
 // are not invalid merely because a write was left out.
 func TestCounterexamplesAreProofs(t *testing.T) {
 	soak.Slow(t)
+	soak.QuickChecks(t, 30)
 	for _, model := range searchedModels {
 		t.Run(model, rapid.MakeCheck(func(t *rapid.T) {
 			s, h := drawSimulated(t, model)

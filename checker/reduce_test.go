@@ -77,6 +77,7 @@ func drawOpenHistory(r *rand.Rand) (h *history.History, several bool) {
 // The reductions never change the verdict of Porcupine, nor that of the search by configurations.
 func TestReductionAgreesWithPorcupine(t *testing.T) {
 	soak.Slow(t)
+	soak.QuickChecks(t, 30)
 	var valid, invalid, dropped, closed, rewritten int
 	linearizable := func(k *searchKey) bool {
 		steps := 0

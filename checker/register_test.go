@@ -90,7 +90,7 @@ func TestExhaustiveAgainstBruteForce(t *testing.T) {
 	}
 	ivs, picks := intervals(3), 0
 	each(ks[:13], 3, func(pick []opKind) {
-		if picks++; !soak.Sampled(picks, 11) {
+		if picks++; !soak.Sampled(picks, 29) {
 			return
 		}
 		for _, iv := range ivs {
@@ -143,7 +143,7 @@ func TestDrawnAgainstBruteForce(t *testing.T) {
 	soak.Slow(t)
 	collectRarely(t)
 	ks := kinds()
-	rounds := soak.Size(10_000, 60_000)
+	rounds := soak.Size(4_000, 60_000)
 	counts := map[Valid]int{}
 	r := rand.New(rand.NewPCG(1, 2))
 	ivs := map[int][][][2]int64{3: intervals(3), 4: intervals(4)}

@@ -226,7 +226,7 @@ func mustPass(t *testing.T, seed uint64, v Verdict) {
 // A legal history is never flagged, whatever its clients missed.
 func TestLegalHistoriesPass(t *testing.T) {
 	soak.Slow(t)
-	for seed := uint64(0); seed < 300; seed++ {
+	for seed := uint64(0); seed < soak.Size[uint64](120, 300); seed++ {
 		r := rand.New(rand.NewPCG(seed, 7))
 		y := &toy{r: r, clients: 1 + r.IntN(6), keys: 1 + r.IntN(3), ops: 20 + r.IntN(100), infos: r.IntN(20), deletes: seed%3 == 0, increments: seed%5 == 4, timeReads: true, stale: seed%4 == 0, batches: seed%2 == 0}
 		h, versions := y.run()

@@ -359,7 +359,7 @@ func TestEveryRegisterHistoryWithVersions(t *testing.T) {
 func TestDrawnHistoriesOfFour(t *testing.T) {
 	soak.Slow(t)
 	collectRarely(t)
-	n := soak.Size(2_000, 10_000)
+	n := soak.Size(1_000, 10_000)
 	for _, c := range []struct {
 		writes   history.F
 		check    func(*history.History, graph.Options) graph.Result
@@ -384,7 +384,7 @@ func TestDrawnHistoriesOfFour(t *testing.T) {
 
 // Every outcome, interval and division into sessions of the smallest histories:
 // two transactions of up to two actions, three of one. What differs in nothing but
-// the name of a client, or not at all, is judged once.
+// the name of a client, or not at all, is judged once. A quick test samples the actions.
 func TestEveryOutcomeAndTime(t *testing.T) {
 	soak.Slow(t)
 	collectRarely(t)
@@ -436,7 +436,9 @@ func TestEveryOutcomeAndTime(t *testing.T) {
 	two, one := shapesOf(2, history.Append, "x", "y"), shapesOf(1, history.Append, "x", "y")
 	for i := range two {
 		for j := i; j < len(two); j++ {
-			histories([][]history.Action{two[i], two[j]}, func(h *history.History) { vary(h, spans[1:3]) })
+			if soak.Sampled(i+j, 3) {
+				histories([][]history.Action{two[i], two[j]}, func(h *history.History) { vary(h, spans[1:3]) })
+			}
 		}
 	}
 	for i := range one {

@@ -116,7 +116,7 @@ func TestDrawnHistoriesWithDeletes(t *testing.T) {
 	collectRarely(t)
 	r := rand.New(rand.NewPCG(7, 8))
 	n, bad := 0, 0
-	draws := soak.Size(8_000, 40_000)
+	draws := soak.Size(3_000, 40_000)
 	for range draws {
 		h := drawDeletes(r)
 		o := graph.Options{Versions: applied(h)}

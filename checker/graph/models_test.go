@@ -13,7 +13,7 @@ import (
 	"simulacrum/internal/soak"
 )
 
-var many = flag.Int("models", 300, "how many histories TestModels draws for each consistency model")
+var many = flag.Int("models", soak.Size(150, 300), "how many histories TestModels draws for each consistency model")
 
 // adya decides by the definition: a history satisfies an isolation level if some set of the
 // transactions of unknown outcome happened, and some order of the versions of each key was

@@ -21,7 +21,7 @@ func TestPictures(t *testing.T) {
 	collectRarely(t)
 	seen := map[string]bool{}
 	for _, d := range toy.Defects() {
-		for seed := uint64(1); seed <= 40; seed++ {
+		for seed := uint64(1); seed <= soak.Size[uint64](10, 40); seed++ {
 			c := config(seed, false)
 			c.Skew, c.Defect = 100, d
 			run := toy.Make(c)

@@ -32,7 +32,7 @@ func config(seed uint64, registers bool) toy.Config {
 // within the bound, and each pass has a certificate that replays.
 func TestLegalHistoriesPass(t *testing.T) {
 	collectRarely(t)
-	seeds := soak.Size[uint64](70, 300)
+	seeds := soak.Size[uint64](35, 300)
 	reversed := int64(0)
 	for seed := uint64(1); seed <= seeds; seed++ {
 		for _, registers := range []bool{false, true} {
@@ -86,7 +86,7 @@ func judge(h *history.History, registers bool, o graph.Options) graph.Result {
 func TestDefectsAreFlagged(t *testing.T) {
 	soak.Slow(t)
 	collectRarely(t)
-	const seeds = 40
+	seeds := soak.Size(16, 40)
 	fits := map[toy.Defect]string{
 		toy.NoReadCache: "G2-item G-single G-nonadjacent G1c lost-update", toy.NoUncertainty: "G-single-realtime G-nonadjacent-realtime G2-item-realtime G-single-session",
 		toy.EarlyRead: "lost-update G-single G2-item G-nonadjacent G-single-realtime", toy.DirtyRead: "G1a dirty-update aborted-write", toy.Intermediate: "G1b incompatible-order G0 G-single lost-write lost-update G2-item G-nonadjacent",
@@ -95,7 +95,7 @@ func TestDefectsAreFlagged(t *testing.T) {
 	for _, d := range toy.Defects() {
 		for _, registers := range []bool{false, true} {
 			caught, names, fit := 0, map[string]int{}, 0
-			for seed := uint64(1); seed <= seeds; seed++ {
+			for seed := uint64(1); seed <= uint64(seeds); seed++ {
 				c := config(seed, registers)
 				c.Skew, c.Defect = 100, d
 				run := toy.Make(c)
