@@ -88,3 +88,7 @@ func nextIndex(t testing.TB) int {
 	calls.byTest[t.Name()]++
 	return calls.byTest[t.Name()] - 1
 }
+
+// testOutDir, if not nil, returns the folder that gets simulate-out in place of the package's. Only
+// this package's own tests set it.
+var testOutDir func(testing.TB) string

@@ -21,6 +21,15 @@ import (
 
 var unwrapped = flag.Bool("unwrapped", false, "let the crash tests fail, instead of checking their reports")
 
+func init() {
+	crash.SetOutDir(func(t testing.TB) string {
+		if *unwrapped { // the printed states must outlive the test
+			return os.TempDir()
+		}
+		return t.TempDir()
+	})
+}
+
 // capture keeps the report of a crash test.
 type capture struct {
 	testing.TB
@@ -37,12 +46,9 @@ func (c *capture) Error(args ...any) {
 
 var savedState = regexp.MustCompile(`SIMULACRUM_CRASH_STATE='?(.*?)'? go test`)
 
-// matchReport checks that a report has some texts in order, and removes its states after the test.
+// matchReport checks that a report has some texts in order.
 func matchReport(t *testing.T, report string, want ...string) {
 	t.Helper()
-	for _, m := range savedState.FindAllStringSubmatch(report, -1) {
-		t.Cleanup(func() { os.RemoveAll(m[1]) })
-	}
 	rest, found := report, false
 	for _, text := range want {
 		if _, rest, found = strings.Cut(rest, text); !found {
@@ -265,6 +271,7 @@ func TestNoWrongPass(t *testing.T) {
 
 func TestSavedState(t *testing.T) {
 	soak.Only(t)
+	t.Setenv("TMPDIR", t.TempDir())
 	const test = "-test.run=TestLog/torn_tail"
 	report, _ := exec.Command(os.Args[0], test, "-unwrapped").CombinedOutput()
 	matchReport(t, string(report), "repeat: ", "-unwrapped")

@@ -79,7 +79,6 @@ func TestComparisonWithLinux(t *testing.T) {
 			result := &capture{TB: t}
 			checkStep(result, c.step)
 			if strings.Contains(result.report, "nothing was compared: this machine cannot") {
-				matchReport(t, result.report)
 				t.Skip("this machine cannot record system calls")
 			}
 			matchReport(t, result.report, c.want...)

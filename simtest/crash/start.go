@@ -37,6 +37,9 @@ func start(t testing.TB, call crashwire.Call, play func(*Process) error) {
 	if err != nil {
 		t.Fatal("crash: ", err)
 	}
+	if testOutDir != nil {
+		target.OutDir = testOutDir(t)
+	}
 	if test, ok := t.(*testing.T); ok {
 		if deadline, ok := test.Deadline(); ok {
 			target.Deadline = deadline.Add(-time.Until(deadline) / 5) // leaves time for the report
