@@ -232,7 +232,7 @@ func TestMutationsKeepThePast(t *testing.T) {
 	}
 	original, parent := events(nil)
 	forks, faults := 0, 0
-	for seed := range uint64(20) {
+	for seed := range soak.Size[uint64](8, 20) {
 		setup, child := events(&run.Lineage{Seed: 1, Mutations: []run.Mutation{{Seed: seed, Moment: run.Moment{At: moment, Probe: "tick"}}}})
 		from, count := setup.Scenario.Faults.Forks[0].At, &forks
 		for _, f := range setup.Plan.Faults {

@@ -12,7 +12,7 @@ import (
 	"simulacrum/internal/soak"
 )
 
-var programs = flag.Uint64("programs", 300, "how many random programs TestRandomPrograms runs")
+var programs = flag.Uint64("programs", soak.Size[uint64](100, 300), "how many random programs TestRandomPrograms runs")
 
 // generator writes a random valid function that ends, and does not trap.
 type generator struct {
