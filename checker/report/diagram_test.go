@@ -2,6 +2,7 @@ package report
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -59,9 +60,8 @@ func explained() *Report {
 	}
 }
 
-func TestExplainedPageInBrowser(t *testing.T) {
-	soak.Slow(t)
-	ctx, dir := browser.Start(t), t.TempDir()
+func testExplainedPage(ctx context.Context, t *testing.T) {
+	dir := t.TempDir()
 	if err := explained().Write(dir); err != nil {
 		t.Fatal(err)
 	}

@@ -2,6 +2,7 @@ package report
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -17,7 +18,6 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/checker/toy"
 	"simulacrum/checker/verify"
-	"simulacrum/internal/soak"
 	"simulacrum/internal/tools/browser"
 )
 
@@ -55,15 +55,13 @@ func anomalous(t *testing.T) *Report {
 // The page shows the example after the verdict and before the plots: what it is
 // called, its picture, each edge in words, the operations with clients, gateways and
 // timestamps, and the events, those that several operations share once.
-func TestExampleInBrowser(t *testing.T) {
-	soak.Slow(t)
+func testExamplePage(ctx context.Context, t *testing.T) {
 	rep := anomalous(t)
 	first := rep.Verdicts[0].Figures[0]
 	dir := t.TempDir()
 	if err := rep.Write(dir); err != nil {
 		t.Fatal(err)
 	}
-	ctx := browser.Start(t)
 	messages := chromedp.Console(ctx)
 	if err := chromedp.Do(ctx, chromedp.Navigate("file://"+filepath.Join(dir, "index.html")), chromedp.WaitVisible(chromedp.CSS("#examples .picture svg")), chromedp.Sleep(200*time.Millisecond)); err != nil {
 		t.Fatal(err)

@@ -123,12 +123,19 @@ func TestPointsAreThinned(t *testing.T) {
 	}
 }
 
+// The pages share a browser, whose start takes longer than their checks.
+func TestPagesInBrowser(t *testing.T) {
+	soak.Slow(t)
+	ctx := browser.Start(t)
+	t.Run("charts", func(t *testing.T) { testChartsPage(ctx, t) })
+	t.Run("example", func(t *testing.T) { testExamplePage(ctx, t) })
+	t.Run("explained", func(t *testing.T) { testExplainedPage(ctx, t) })
+}
+
 // The page opens from disk in a browser: no error on the console, no violation of
 // its own policy, charts drawn, the verdict there, nothing wider than the window.
 // REPORT_SHOTS=dir keeps pictures of it, for the README.
-func TestPageInBrowser(t *testing.T) {
-	soak.Slow(t)
-	ctx := browser.Start(t)
+func testChartsPage(ctx context.Context, t *testing.T) {
 	dir := t.TempDir()
 	if err := sample(20_000).Write(dir); err != nil {
 		t.Fatal(err)
