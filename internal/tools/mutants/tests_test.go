@@ -86,7 +86,7 @@ func TestTestsOnly(t *testing.T) {
 // A test that does not end in time is neither a catch nor a pass.
 func TestSlowTests(t *testing.T) {
 	soak.Slow(t)
-	code, out, _ := newLab(t, change("A", "tests: ./rules -run Live", "Sane", "for {}")).run("-timeout", "1s")
+	code, out, _ := newLab(t, change("A", "tests: ./rules -run Live", "Sane", "select {}")).run("-timeout", "1s")
 	if code != 2 || !strings.Contains(out, "go test ./rules -run Live: no end within 1s; -timeout gives it more") {
 		t.Errorf("exit code %d\n%s", code, out)
 	}
