@@ -55,6 +55,7 @@ func (w *records) Fixture() (driver.Fixture, error) {
 		return driver.Fixture{}, errors.New("a fixture cannot have regions: remove fixture or ycsb.locality")
 	}
 	rows := func(yield func(table, row string) bool) {
+		w.nameInitialRecords()
 		values := make([]string, 1+w.Fields)
 		for i, name := range w.names[:w.Records] {
 			values[0] = name

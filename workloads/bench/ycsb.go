@@ -32,10 +32,15 @@ func newYCSB(b *driver.Base) *records {
 	for i := range w.Fields {
 		w.fields += fmt.Sprintf(", field%d", i)
 	}
-	for range w.Records {
+	return w
+}
+
+// nameInitialRecords names the records that the table starts with, unless they have names already.
+// newYCSB leaves this to the first use, because a scenario is validated by creating its workload.
+func (w *records) nameInitialRecords() {
+	for len(w.names) < w.Records {
 		w.add()
 	}
-	return w
 }
 
 // add names another record. Names that follow each other lie anywhere in the table.
@@ -55,6 +60,7 @@ func (w *records) register(record, field int) string {
 func text(n int64) string { return fmt.Sprintf("%0100d", n) }
 
 func (w *records) Setup(t env.Task, c *driver.Client) error {
+	w.nameInitialRecords()
 	if err := driver.AwaitNodes(t, c); err != nil {
 		return err
 	}
@@ -240,6 +246,7 @@ func (w *records) Wants() (all []string) {
 }
 
 func (w *records) Check(h *history.History, ctx driver.Context) []checker.Verdict {
+	w.nameInitialRecords()
 	var keys []string
 	for i := range w.names {
 		for k := range w.Fields {
