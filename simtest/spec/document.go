@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync" //determinism:ok it only guards caches of pure functions
 
 	"github.com/BurntSushi/toml"
 )
@@ -13,14 +14,33 @@ import (
 // encode in one pass. Decoding the file once for each struct would not tell which keys none of
 // them knows, and their tables could not be printed together.
 type document struct {
-	value   reflect.Value             // a pointer to the merged struct
-	indexes map[reflect.Type]keyIndex // see keysOf
-	parts   []reflect.Value           // the structs
+	value reflect.Value   // a pointer to the merged struct
+	parts []reflect.Value // the structs
+}
+
+// These caches hold what reflection has found out about types. Parsing and resolving one scenario
+// creates several documents, all of the same few types.
+var (
+	fieldCache typeCache[reflect.Type, []reflect.StructField]
+	indexCache typeCache[reflect.Type, keyIndex]
+	mergeCache typeCache[[2]reflect.Type, reflect.Type]
+)
+
+// typeCache keeps the results of a pure function. It is safe for concurrent use.
+type typeCache[K comparable, V any] struct{ results sync.Map }
+
+// get returns the result for key, which compute supplies the first time.
+func (c *typeCache[K, V]) get(key K, compute func() V) V {
+	result, ok := c.results.Load(key)
+	if !ok {
+		result, _ = c.results.LoadOrStore(key, compute())
+	}
+	return result.(V)
 }
 
 // newDocument merges the struct that common points to with the sections, and copies their values.
 func newDocument(common any, sections []Section) *document {
-	d := &document{indexes: map[reflect.Type]keyIndex{}, parts: []reflect.Value{reflect.ValueOf(common).Elem()}}
+	d := &document{parts: []reflect.Value{reflect.ValueOf(common).Elem()}}
 	merged := mergeTables(d.parts[0].Type(), reflect.TypeFor[struct{}]())
 	for _, s := range sections {
 		part := reflect.ValueOf(s).Elem()
@@ -68,7 +88,7 @@ func (d *document) mapKey(path []string) int {
 		case reflect.Slice: // name is the number of an element
 			t = t.Elem()
 		case reflect.Struct:
-			f, ok := d.keysOf(t).field(name)
+			f, ok := indexKeys(t).field(name)
 			if !ok {
 				return -1
 			}
@@ -86,7 +106,7 @@ func (d *document) unknownKey(key toml.Key) error {
 			table = table.Elem()
 			continue
 		}
-		f, ok := d.keysOf(table).field(name)
+		f, ok := indexKeys(table).field(name)
 		if table = f.Type; ok && (table.Kind() == reflect.Slice || table.Kind() == reflect.Pointer) {
 			table = table.Elem()
 		}
@@ -119,34 +139,31 @@ func isKey(f reflect.StructField) bool {
 	return f.IsExported() && key != "" && key != "-"
 }
 
-// keyFields returns the fields of a struct that are TOML keys.
+// keyFields returns the fields of a struct that are TOML keys. The caller must not change them.
 func keyFields(t reflect.Type) []reflect.StructField {
-	fields := make([]reflect.StructField, 0, t.NumField())
-	for i := range t.NumField() {
-		if f := t.Field(i); isKey(f) {
-			fields = append(fields, f)
+	return fieldCache.get(t, func() []reflect.StructField { //determinism:ok the result depends only on the types
+		fields := make([]reflect.StructField, 0, t.NumField())
+		for i := range t.NumField() {
+			if f := t.Field(i); isKey(f) {
+				fields = append(fields, f)
+			}
 		}
-	}
-	return fields
+		return fields
+	})
 }
 
 // keyIndex holds the fields of a struct by their TOML keys, in lower case.
 type keyIndex map[string]reflect.StructField
 
+// indexKeys returns the index of a struct. The caller must not change it.
 func indexKeys(t reflect.Type) keyIndex {
-	index := make(keyIndex, t.NumField())
-	for _, f := range keyFields(t) {
-		index[strings.ToLower(keyOf(f))] = f
-	}
-	return index
-}
-
-// keysOf returns the index of a table. It is kept, because every line of a file is looked up.
-func (d *document) keysOf(t reflect.Type) keyIndex {
-	if d.indexes[t] == nil {
-		d.indexes[t] = indexKeys(t)
-	}
-	return d.indexes[t]
+	return indexCache.get(t, func() keyIndex { //determinism:ok the result depends only on the types
+		index := make(keyIndex, t.NumField())
+		for _, f := range keyFields(t) {
+			index[strings.ToLower(keyOf(f))] = f
+		}
+		return index
+	})
 }
 
 // field returns the field of a key. Like the decoder, it ignores case.
@@ -166,7 +183,13 @@ func isTable(t reflect.Type) bool {
 // mergeTables returns a struct with the keys of both. Those that only added has come before the
 // first table that only base has, so that a file names its system before its faults.
 func mergeTables(base, added reflect.Type) reflect.Type {
-	fields, baseKeys, addedKeys := keyFields(base), indexKeys(base), indexKeys(added)
+	merge := func() reflect.Type { return newMergedTable(base, added) }
+	return mergeCache.get([2]reflect.Type{base, added}, merge) //determinism:ok the result depends only on the types
+}
+
+// newMergedTable is mergeTables without the cache.
+func newMergedTable(base, added reflect.Type) reflect.Type {
+	fields, baseKeys, addedKeys := slices.Clone(keyFields(base)), indexKeys(base), indexKeys(added)
 	at := len(fields)
 	for i, f := range fields {
 		other, shared := addedKeys.field(keyOf(f))
@@ -181,7 +204,7 @@ func mergeTables(base, added reflect.Type) reflect.Type {
 			at = min(at, i)
 		}
 	}
-	own := slices.DeleteFunc(keyFields(added), func(f reflect.StructField) bool {
+	own := slices.DeleteFunc(slices.Clone(keyFields(added)), func(f reflect.StructField) bool {
 		_, shared := baseKeys.field(keyOf(f))
 		return shared
 	})
