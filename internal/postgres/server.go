@@ -35,9 +35,11 @@ type Server struct {
 // directory $1. On SIGQUIT the server also kills backends that do not check for interrupts.
 const supervisor = `dir=$1; shift; ulimit -v 2097152; "$@" & read -r line; kill -QUIT $!; wait; rm -rf "$dir"`
 
+// settings apply to every server. The lock table has room for max_locks_per_transaction locks of
+// each possible connection, about 28,000 in all. A larger one slows down the start.
 var settings = []string{
 	"listen_addresses=", "fsync=off", "full_page_writes=off", "synchronous_commit=off", "timezone=UTC", "log_min_messages=panic",
-	"max_locks_per_transaction=1024", "statement_timeout=2min", "temp_file_limit=256MB", "jit=off",
+	"max_locks_per_transaction=256", "statement_timeout=2min", "temp_file_limit=256MB", "jit=off",
 }
 
 // Start starts a server of version 15 for the rest of a test that compares results with it. It skips
