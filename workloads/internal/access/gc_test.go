@@ -1,0 +1,3 @@
+package access_test
+
+import _ "simulacrum/internal/roomy" // these tests allocate much and keep little
