@@ -22,7 +22,7 @@ func TestCrashes(t *testing.T) {
 		if seed%2 == 0 {
 			knobs = drawKnobs(rand.New(rand.NewPCG(seed, 2)))
 		}
-		crashes(t, newWorld(t, seed, knobs), seed, 40, 1500)
+		crashes(t, newWorld(t, seed, knobs), seed, soak.Size(20, 40), 1500)
 	}
 }
 
@@ -122,7 +122,7 @@ func verify(t *testing.T, seed uint64, round int, l *commitLog, e *Engine) {
 func TestProbesAreReached(t *testing.T) {
 	soak.Slow(t)
 	seen := map[env.Probe]bool{}
-	for seed := uint64(100); seed < 103; seed++ {
+	for seed := uint64(100); seed < soak.Size[uint64](101, 103); seed++ {
 		w := newWorld(t, seed, small)
 		w.s.OnProbe(func(_ *sim.Proc, p env.Probe, _ int64) { seen[p] = true })
 		rng := rand.New(rand.NewPCG(seed, 1))

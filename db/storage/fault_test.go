@@ -28,7 +28,7 @@ func plainOrFull(t *testing.T, seed uint64, full bool) *world {
 func TestFailingDisk(t *testing.T) {
 	soak.Slow(t)
 	fatal := 0
-	for seed := uint64(1); seed <= 6; seed++ {
+	for seed := uint64(1); seed <= soak.Size[uint64](2, 6); seed++ {
 		w := plainOrFull(t, seed, seed%2 == 0)
 		rng := rand.New(rand.NewPCG(seed, 4))
 		l := &commitLog{}
@@ -102,6 +102,9 @@ func TestBitRot(t *testing.T) {
 	soak.Slow(t)
 	found := map[string]int{}
 	for seed := uint64(1); seed <= 40; seed++ {
+		if !soak.Sampled(int(seed), 3) {
+			continue
+		}
 		pattern := []string{"*.sst", "MANIFEST-*", "CURRENT", "*.log"}[seed%4]
 		w := plainOrFull(t, seed, seed > 20)
 		rng := rand.New(rand.NewPCG(seed, 5))

@@ -118,6 +118,9 @@ func (r *runs) restage(t env.Task, e *Engine) {
 func TestFront(t *testing.T) {
 	soak.Slow(t)
 	for seed := uint64(1); seed <= 6; seed++ {
+		if !soak.Sampled(int(seed-1), 5) { // the first has no option, and the last has both
+			continue
+		}
 		w := newWorld(t, seed, with(small, map[string]int64{"storage.compaction.tiered": int64(seed / 5)}))
 		if seed%2 == 0 {
 			w.prefix = func([]byte) int { return len("run00/") }

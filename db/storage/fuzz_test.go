@@ -180,6 +180,9 @@ func TestTornOrRotten(t *testing.T) {
 				whole++
 			}
 			for bit := range 8 {
+				if !soak.Sampled(at+bit, 8) { // one bit of each byte
+					continue
+				}
 				bad := bytes.Clone(b)
 				bad[at] ^= 1 << bit
 				_, err := countRecords(file, bad, true)

@@ -33,7 +33,7 @@ type snapPair struct {
 // and at every open snapshot, by seeks and steps in both directions.
 func TestAgainstPebble(t *testing.T) {
 	soak.Slow(t)
-	seeds := soak.Size[uint64](3, 10)
+	seeds := soak.Size[uint64](1, 10)
 	for seed := uint64(1); seed <= seeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { againstPebble(t, newWorld(t, seed, small), seed, 500) })
 	}
@@ -47,7 +47,7 @@ func TestAgainstPebbleWithEveryOption(t *testing.T) {
 		}
 		seed := uint64(1000**effort + i)
 		v.knobs = with(v.knobs, map[string]int64{"storage.memtable": 2 << 10, "storage.level.base": 4 << 10, "storage.table": 2 << 10})
-		t.Run(v.name, func(t *testing.T) { againstPebble(t, v.world(t, seed), seed, 120**effort) })
+		t.Run(v.name, func(t *testing.T) { againstPebble(t, v.world(t, seed), seed, soak.Size(60, 120)**effort) })
 	}
 }
 
