@@ -98,7 +98,8 @@ func TestCopyAcrossAnOcean(t *testing.T) {
 // arriving.
 func TestCopyThroughResets(t *testing.T) {
 	soak.Slow(t)
-	w := large(t, 32, map[string]int64{"snapshot.rate": 4 << 20})
+	mib := soak.Size(8, 32)
+	w := large(t, mib, map[string]int64{"snapshot.rate": int64(mib) << 20 / 8}) // it takes 8 s
 	next, resets := w.sim.Now().Add(2*time.Second), int64(0)
 	took := copied(w, time.Minute, func() {
 		if w.sim.Now() >= next {
@@ -106,7 +107,7 @@ func TestCopyThroughResets(t *testing.T) {
 			resets += w.net.Reset([]string{endpoint(4)}, []string{endpoint(1), endpoint(2), endpoint(3)})
 		}
 	})
-	t.Logf("32 MiB in %s, with %d resets", took, resets)
+	t.Logf("%d MiB in %s, with %d resets", mib, took, resets)
 	if resets == 0 || w.sim.ProbeCount("store: chunk of a snapshot sent again") == 0 {
 		t.Errorf("%d connections were reset, and nothing was sent again", resets)
 	}

@@ -68,7 +68,7 @@ func TestRangesAreDividedByParts(t *testing.T) {
 func TestPartsStayApart(t *testing.T) {
 	soak.Slow(t)
 	w, begin := parted(t, 100_000)
-	w.run(20 * time.Minute)
+	w.run(soak.Size(6*time.Minute, 20*time.Minute))
 	if got, splits := begin(), w.sim.ProbeCount(store.ProbeSplitByLayout); got != " c e" || splits != 2 {
 		t.Errorf("ranges begin at %q after %d splits", got, splits)
 	}

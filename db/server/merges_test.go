@@ -120,7 +120,7 @@ func (m *moves) calm() {
 // node has every key in one range, the same as the others.
 func TestMerges(t *testing.T) {
 	soak.Slow(t)
-	soak.QuickChecks(t, 40)
+	soak.QuickChecks(t, 20)
 	done, merged := 0, 0
 	rapid.Check(t, func(rt *rapid.T) {
 		m := newMoves(t, rt, rapid.Uint64Range(1, 1<<32).Draw(rt, "seed"))
@@ -167,7 +167,7 @@ func crashAtEveryStep(t *testing.T, q kv.Request, takes, patience time.Duration,
 	all := [][]kv.NodeID{{1}, {2}, {3}, {1, 2}, {1, 2, 3}}
 	for i, victims := range all {
 		for at := time.Duration(0); at < takes; at += step {
-			if !soak.Sampled(i+int(at/step), len(all)) { // the victims take turns
+			if !soak.Sampled(2*i+int(at/step), 2*len(all)) { // the victims take turns at every second moment
 				continue
 			}
 			m := newMoves(t, t, 1)

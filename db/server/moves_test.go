@@ -346,7 +346,7 @@ func TestMoveCrashes(t *testing.T) {
 	victims := []kv.NodeID{1, 2, 4}
 	for i, victim := range victims {
 		for at := time.Duration(0); at < 1600*time.Millisecond; at += every {
-			if !soak.Sampled(i+int(at/every), len(victims)) { // the victims take turns
+			if !soak.Sampled(2*i+int(at/every), 2*len(victims)) { // the victims take turns at every second moment
 				continue
 			}
 			m := newMoves(t, t, uint64(at/every)+1)

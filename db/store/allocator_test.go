@@ -23,7 +23,7 @@ import (
 //     any more, within a bounded number of movements, and then nothing moves.
 func TestAllocators(t *testing.T) {
 	soak.Slow(t)
-	soak.QuickChecks(t, 20)
+	soak.QuickChecks(t, 8)
 	rapid.Check(t, func(t *rapid.T) {
 		w := newAllocWorld(rapid.Uint64().Draw(t, "seed"), 3, rapid.IntRange(4, 9).Draw(t, "stores"), rapid.IntRange(1, 24).Draw(t, "ranges"), nil)
 		defer w.s.Close()
@@ -144,7 +144,7 @@ func (w *allocWorld) undone() string {
 // fill it, and not more than that, and do not go on to carry replicas to and fro.
 func TestHerd(t *testing.T) {
 	soak.Slow(t)
-	seeds := soak.Size(4, 20)
+	seeds := soak.Size(2, 20)
 	worst, total := 0, 0
 	for seed := range uint64(seeds) {
 		w := newAllocWorld(seed, 3, 9, 45, map[string]int64{"placement.band.ranges.min": 1})

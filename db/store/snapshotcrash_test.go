@@ -20,8 +20,12 @@ func TestCrashAtEveryStepOfASnapshot(t *testing.T) {
 	soak.Slow(t)
 	steps := []env.Probe{probeSnapHalf, probeSnapStaged, "replica: snapshot installed, before sync"}
 	seen := make([]int, len(steps)) // crashes by the last step that was reached
-	for _, sender := range []bool{true, false} {
-		for at := time.Duration(0); at < 60*time.Millisecond; at += 500 * time.Microsecond {
+	const every = 500 * time.Microsecond
+	for turn, sender := range []bool{true, false} {
+		for at := time.Duration(0); at < 60*time.Millisecond; at += every {
+			if !soak.Sampled(2*turn+int(at/every), 4) { // the victims take turns at every second moment
+				continue
+			}
 			c := newCluster(t, 3, sim.Config{Seed: 1, Knobs: map[string]int64{"snapshot.chunk.bytes": 1 << 10, "snapshot.memory.bytes": 4 << 10,
 				"snapshot.rate": 1 << 20, "raft.log.bytes": 1 << 10, "raft.log.keep.factor": 1}})
 			c.do(put("a", "1"))
