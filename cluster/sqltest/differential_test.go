@@ -23,7 +23,7 @@ import (
 )
 
 var (
-	statements      = flag.Int("statements", soak.Size(800, 2000), "compare this many generated statements with PostgreSQL, from -seed on")
+	statements      = flag.Int("statements", soak.Size(300, 2000), "compare this many generated statements with PostgreSQL, from -seed on")
 	onlyExpressions = flag.Bool("expressions", false, "compare only expressions on constants with PostgreSQL")
 	logInconclusive = flag.Bool("inconclusive", false, "log the statements whose comparison with PostgreSQL is inconclusive")
 )

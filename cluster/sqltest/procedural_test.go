@@ -108,7 +108,7 @@ func TestGeneratedRoutinesAsPostgreSQL(t *testing.T) {
 			if p.transaction(g.Setup(r)); p.failed > 0 {
 				t.Fatalf("%d statements of the set-up failed", p.failed)
 			}
-			for range 12 {
+			for range soak.Size(4, 12) {
 				for range 3 {
 					p.statement(g.Autocommit(r))
 					p.transaction(g.Transaction(r))

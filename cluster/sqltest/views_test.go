@@ -12,7 +12,7 @@ import (
 	"simulacrum/internal/soak"
 )
 
-var viewSeeds = flag.Int("view-seeds", soak.Size(2, 20), "compare generated views and policies with PostgreSQL for this many seeds, from -seed on")
+var viewSeeds = flag.Int("view-seeds", soak.Size(1, 20), "compare generated views and policies with PostgreSQL for this many seeds, from -seed on")
 
 // TestPoliciesOnSeveralNodes checks that cached plans follow the changes that another node makes.
 func TestPoliciesOnSeveralNodes(t *testing.T) {

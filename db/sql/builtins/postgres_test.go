@@ -54,7 +54,7 @@ var samples = map[uint32][]string{
 	1001:                 {`{"\\x01"}`},
 }
 
-var combinations = flag.Int("combinations", 40, "how many lists of arguments to try for each overload")
+var combinations = flag.Int("combinations", soak.Size(15, 40), "how many lists of arguments to try for each overload")
 
 // differences are answers of ours that may differ from PostgreSQL's.
 var differences = map[string]string{

@@ -27,9 +27,12 @@ func TestResolutionLikePostgres(t *testing.T) {
 	s := scalar.DefaultSettings()
 	s.Postgres, s.IntegerDivision = true, true
 	n, wrong := 0, 0
-	for _, op := range []string{"+", "-", "*", "/", "%", "^", "||", "=", "<", "&", "->", "->>", "@>", "LIKE", "~", "<<"} {
-		for _, l := range list {
-			for _, r := range list {
+	for k, op := range []string{"+", "-", "*", "/", "%", "^", "||", "=", "<", "&", "->", "->>", "@>", "LIKE", "~", "<<"} {
+		for i, l := range list {
+			for j, r := range list {
+				if !soak.Sampled(k+i+j, 3) {
+					continue
+				}
 				sql := "SELECT pg_typeof(" + null(l) + " " + op + " " + null(r) + ")::text"
 				want := one(t, conn, sql)
 				got := ""

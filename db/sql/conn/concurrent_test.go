@@ -49,7 +49,7 @@ func TestConstraintsAmongClients(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				for range 150 {
+				for range soak.Size(50, 150) {
 					id, other := rng.IntN(30), rng.IntN(30)
 					sql := []string{
 						fmt.Sprintf("INSERT INTO customers VALUES (%d, 'c%d@x', %d)", id, other, rng.IntN(5)),

@@ -58,10 +58,11 @@ func predicted(t *testing.T, w *sqltest.World, seed uint64, regions bool) {
 			return code, out.String()
 		}
 		table := ddl.New("t")
-		done := 0
-		for i := range 120 {
-			if regions && i%30 == 2 {
-				locality := []string{"REGIONAL BY ROW", "GLOBAL", "REGIONAL BY ROW", "REGIONAL BY ROW AS crdb_region"}[i/30]
+		done, steps := 0, soak.Size(60, 120)
+		phase := steps / 4
+		for i := range steps {
+			if regions && i%phase == 2 {
+				locality := []string{"REGIONAL BY ROW", "GLOBAL", "REGIONAL BY ROW", "REGIONAL BY ROW AS crdb_region"}[i/phase]
 				if code, out := ask(`ALTER DATABASE defaultdb SET PRIMARY REGION "us-east"`); code != ddl.OK {
 					return errors.New(out)
 				}
@@ -95,7 +96,7 @@ func predicted(t *testing.T, w *sqltest.World, seed uint64, regions bool) {
 				return fmt.Errorf("%s: %s", q, out)
 			}
 		}
-		if done < 60 {
+		if done < steps/2 {
 			return fmt.Errorf("only %d statements succeeded", done)
 		}
 		return nil

@@ -16,10 +16,15 @@ import (
 	"simulacrum/sim/env"
 )
 
-// among runs statements on the first node while a client on each of three nodes writes rows. It
-// returns the output of each statement, followed by that of SHOW JOBS. At least one statement must
-// start a job.
-func among(t *testing.T, w *sqltest.World, setup string, writes func(r *rand.Rand) string, allowed []sqlstate.Code, statements ...string) (said []string) {
+// among is amongWithPause for clients that pause for 20 ms.
+func among(t *testing.T, w *sqltest.World, setup string, writes func(r *rand.Rand) string, allowed []sqlstate.Code, statements ...string) []string {
+	return amongWithPause(t, w, 20*time.Millisecond, setup, writes, allowed, statements...)
+}
+
+// amongWithPause runs statements on the first node while a client on each of three nodes writes rows,
+// with a pause before each write. It returns the output of each statement, followed by that of SHOW
+// JOBS. At least one statement must start a job.
+func amongWithPause(t *testing.T, w *sqltest.World, pause time.Duration, setup string, writes func(r *rand.Rand) string, allowed []sqlstate.Code, statements ...string) (said []string) {
 	ask := func(sql string) string {
 		var out strings.Builder
 		w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
@@ -51,7 +56,7 @@ func among(t *testing.T, w *sqltest.World, setup string, writes func(r *rand.Ran
 					t.Error(err)
 					return
 				}
-				for !stop && task.Sleep(20*time.Millisecond) == nil {
+				for !stop && task.Sleep(pause) == nil {
 					sql := writes(rng)
 					err := c.Query(task, sql, &printer{new(strings.Builder), nil})
 					if err == nil {
@@ -140,7 +145,7 @@ func TestIndexAmongWriters(t *testing.T) {
 func TestChangesAmongWriters(t *testing.T) {
 	soak.Slow(t)
 	w := sqltest.With(t, 3, leases)
-	said := among(t, w, `CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p SELECT i FROM generate_series(0, 9) AS g(i);
+	said := amongWithPause(t, w, soak.Size(80*time.Millisecond, 20*time.Millisecond), `CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p SELECT i FROM generate_series(0, 9) AS g(i);
 		CREATE TABLE t (k INT PRIMARY KEY, v INT, s STRING); INSERT INTO t SELECT i, i % 7, 'x' || i::STRING FROM generate_series(1, 600) AS g(i)`,
 		func(r *rand.Rand) string {
 			k := r.IntN(900)

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"time"
 
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/sql/sqlstate"
@@ -16,7 +17,7 @@ import (
 func TestRelocatedAmongWriters(t *testing.T) {
 	soak.Slow(t)
 	w := sqltest.Regions(t, 1, leases)
-	said := among(t, w, `ALTER DATABASE defaultdb SET PRIMARY REGION "us-east"; ALTER DATABASE defaultdb ADD REGION "us-west";
+	said := amongWithPause(t, w, soak.Size(80*time.Millisecond, 20*time.Millisecond), `ALTER DATABASE defaultdb SET PRIMARY REGION "us-east"; ALTER DATABASE defaultdb ADD REGION "us-west";
 		ALTER DATABASE defaultdb ADD REGION "europe-west"; CREATE TABLE t (k INT PRIMARY KEY, u INT UNIQUE, v INT, o INT, INDEX i (v));
 		INSERT INTO t SELECT i, i, i % 7, i FROM generate_series(1, 300) AS g(i)`,
 		func(r *rand.Rand) string {

@@ -167,6 +167,7 @@ func TestJoins(t *testing.T) {
 // memory and when they spill.
 func TestGroupsAndDistinct(t *testing.T) {
 	soak.Slow(t)
+	soak.QuickChecks(t, 40)
 	spilled := expectSpills(t, "GROUP BY", "DISTINCT", "INTERSECT", "EXCEPT")
 	rapid.Check(t, func(t *rapid.T) {
 		sizes := drawSizes(t)

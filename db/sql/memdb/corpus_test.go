@@ -174,7 +174,7 @@ func postgresFails(t *testing.T, root string) map[string]bool {
 	return out
 }
 
-// TestCorpus runs the public tests and compares the results.
+// TestCorpus runs the public tests and compares the results. A quick run takes every third file.
 func TestCorpus(t *testing.T) {
 	soak.Slow(t)
 	root := suites.Path(t, "sql/sqllogictest")
@@ -188,7 +188,10 @@ func TestCorpus(t *testing.T) {
 	passed, failed := 0, 0
 	known := postgresFails(t, root)
 	errs := map[string]int{}
-	for _, file := range files {
+	for n, file := range files {
+		if !*allRecords && *only == "" && !soak.Sampled(n, 3) {
+			continue
+		}
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 	"simulacrum/internal/soak"
 )
 
-var trees = flag.Int("trees", 400, "how many random trees of joins")
+var trees = flag.Int("trees", soak.Size(100, 400), "how many random trees of joins")
 
 // joinTree draws a tree of joins of all kinds over the next n tables, and returns the columns that can be seen above it.
 func joinTree(r *rand.Rand, next *int, n int) (string, []string) {
