@@ -66,11 +66,11 @@ func TestAllocator(t *testing.T) {
 			s.RunUntil(s.Now().Add(time.Second))
 		}
 		t.Logf("%s: after %s, %d movements", what, s.Now()-began, m.moved)
-		s.RunUntil(s.Now().Add(2 * time.Minute)) // what is left to even out
+		s.RunUntil(s.Now().Add(soak.Size(30*time.Second, 2*time.Minute))) // the last rebalancing ends
 		m.moved = 0
 		s.RunUntil(s.Now().Add(time.Minute))
 		if m.moved > 0 {
-			t.Errorf("%s: %d movements in the third minute after all was well", what, m.moved)
+			t.Errorf("%s: %d movements in the last minute, long after all was well", what, m.moved)
 		}
 		if why := ok(); why != "" {
 			t.Errorf("%s: %s, again", what, why)

@@ -61,7 +61,8 @@ func clientRanges(w *invariants.Watcher) []*kv.RangeDescriptor {
 // go to one key stays as it is, however busy.
 func TestSplitByLoad(t *testing.T) {
 	soak.Slow(t)
-	const limit = 50
+	limit := soak.Size[int64](20, 50)
+	interval := time.Second / time.Duration(limit) // between the requests to a range at its limit
 	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{"range.split.requests": limit, "allocator.load.window": int64(5 * time.Second)}})
 	defer s.Close()
 	c, w := bootOn(t, s, cluster.Uniform(regions[:1], 3, 1, 3), "z")
@@ -71,9 +72,9 @@ func TestSplitByLoad(t *testing.T) {
 	}
 	for i, cl := range c.Clients() {
 		if i == 0 {
-			use(cl, 5*time.Millisecond, always, "z")
+			use(cl, interval/4, always, "z")
 		} else {
-			use(cl, 4*time.Millisecond, always, spread...)
+			use(cl, interval/5, always, spread...)
 		}
 	}
 	s.RunUntil(sim.Time(time.Minute))

@@ -27,7 +27,7 @@ func TestNearlyFullDisk(t *testing.T) {
 	}})
 	defer s.Close()
 	m := &movesWatcher{Watcher: invariants.New(), t: t, sim: s}
-	const size = 4 << 20
+	size := soak.Size[int64](2<<20, 4<<20)
 	cfg := cluster.Config{Topology: cluster.Uniform([]string{"us-east"}, 5, 1, 1), MaxOffset: 500 * time.Millisecond,
 		Network: network.Config{Decode: true}, Observer: m, DiskSizes: []int64{size}}
 	var ks [][]byte
@@ -42,7 +42,7 @@ func TestNearlyFullDisk(t *testing.T) {
 	c.Clients()[0].Run(func(task env.Task, session *cluster.Session) {
 		for i := 0; i < 700 && task.Sleep(200*time.Millisecond) == nil; i++ {
 			k := fmt.Appendf(nil, "%s/%d", ks[i%len(ks)], i)
-			if _, err := session.Do(task, []workloads.Op{{Kind: workloads.Put, Key: k, Value: bytes.Repeat([]byte{byte(i)}, 8<<10)}}, workloads.Options{}); err != nil {
+			if _, err := session.Do(task, []workloads.Op{{Kind: workloads.Put, Key: k, Value: bytes.Repeat([]byte{byte(i)}, int(size/512))}}, workloads.Options{}); err != nil {
 				t.Errorf("%s: %v", k, err)
 			}
 		}
