@@ -15,6 +15,11 @@ func TestBrokenInvariantIsTraced(t *testing.T) {
 	run := func(always ...string) *Result {
 		s := shortened(t, "sql-emails")
 		s.Always, s.Faults.Families, s.Knobs.Perturb = always, []string{}, false
+		if !soak.Enabled() {
+			s.Topology.Regions = s.Topology.Regions[:1]
+			s.Topology.Regions[0].Clients = 2
+			s.Workload.Think *= 4
+		}
 		r, err := s.Resolve(2, server.Knobs(), server.Probes())
 		if err != nil {
 			t.Fatal(err)

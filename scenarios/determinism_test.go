@@ -25,12 +25,17 @@ import (
 // all scenarios.
 var quickSample = []string{"default", "savepoints", "sql-bank"}
 
-// sample returns one short run of each scenario of quickSample, or of all scenarios in a soak run.
+// sample returns one short run of each scenario of quickSample, in one region with two clients. In a
+// soak run it returns one of every scenario, with its whole topology.
 func sample(t *testing.T) []*Resolved {
 	t.Helper()
 	var all []*Resolved
 	for i, name := range soak.Size(quickSample, List()) {
 		s := shortened(t, name)
+		if !soak.Enabled() {
+			s.Topology.Regions = s.Topology.Regions[:1]
+			s.Topology.Regions[0].Clients = 2
+		}
 		r, err := s.Resolve(uint64(11+i), server.Knobs(), server.Probes())
 		if err != nil {
 			t.Fatal(err)

@@ -48,7 +48,7 @@ func TestForcedMergesArriveBySnapshot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for seed := range uint64(3) {
+	for seed := range soak.Size[uint64](1, 3) {
 		r, err := s.Resolve(seed+1, server.Knobs(), server.Probes())
 		if err != nil {
 			t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/sql/exec"
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/spec"
 	"simulacrum/workloads/repro"
 )
@@ -131,7 +132,7 @@ func playBack(t *testing.T, name, recording string) *Scenario {
 
 func TestRecordingPlaysWithAnotherSeed(t *testing.T) {
 	s := loadShort(t, "serial-replay")
-	s.Faults.Plan, s.Checks.Liveness = []string{}, 20*Duration(time.Second)
+	s.Faults.Plan, s.Checks.Liveness = []string{}, Duration(soak.Size(7*time.Second, 20*time.Second))
 	s.Workload.Replay.Changers = 1 // a race between two changes may end differently, which stops a playback
 	first, _ := runFromText(t, s, 1, "")
 	narrowed := s.Spec()
@@ -139,6 +140,7 @@ func TestRecordingPlaysWithAnotherSeed(t *testing.T) {
 		t.Fatal("the run has no recording")
 	}
 	s = FromSpec(narrowed)
+	s.Checks.Liveness = 20 * Duration(time.Second) // the clients run for this long
 	r, v := runFromText(t, s, 2, "serial-replay")
 	if done, total := r.recordable.Followed(); v.Valid != checker.OK || done != total || total < 5 {
 		t.Errorf("%d of %d transactions were followed: %+v", done, total, v)

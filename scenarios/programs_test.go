@@ -23,6 +23,10 @@ func TestObservingChangesNothing(t *testing.T) {
 		}
 		s = scenarios.FromSpec(s.Spec().AsWritten()) // a seed may draw automatic distribution, which observation turns off
 		s.Checks.Programs = programs
+		if !soak.Enabled() {
+			s.Topology.Regions = s.Topology.Regions[:1]
+			s.Workload.Think *= 3
+		}
 		for i := range s.Topology.Regions {
 			s.Topology.Regions[i].Clients = soak.Size(2, 8)
 		}

@@ -28,8 +28,11 @@ func TestScenariosResolve(t *testing.T) {
 	if names[0] != "default" {
 		t.Errorf("the first scenario is %s", names[0])
 	}
-	for _, name := range names {
+	for i, name := range names {
 		for _, d := range []time.Duration{0, 20 * time.Second, 3 * time.Minute} {
+			if d > time.Minute && !soak.Sampled(i, 4) { // drawing a long plan is slow
+				continue
+			}
 			r, err := Resolve(run.Request{Scenario: name, Seed: 7, Duration: d})
 			switch {
 			case err != nil:

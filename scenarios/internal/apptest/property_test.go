@@ -103,7 +103,7 @@ func TestGeneratedApplications(t *testing.T) {
 	// The SQL tests have the most kinds of objects, so they supply more than half of the cases.
 	tests := fromTests(files)
 	sources := []source{tests, tests, tests, fromSmith, fromProcedural}
-	soak.QuickChecks(t, 8)
+	soak.QuickChecks(t, 4)
 	rapid.Check(t, func(t *rapid.T) {
 		checkApplication(t, sources[rapid.IntRange(0, len(sources)-1).Draw(t, "source")])
 	})
