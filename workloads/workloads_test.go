@@ -149,7 +149,7 @@ func (s *store) execute(ops []Op, at Timestamp) (Result, error) {
 // proof of each violation.
 func run(t *testing.T, seed uint64, name, defect string) (*history.History, []checker.Verdict, Final) {
 	t.Helper()
-	p := Params{Slots: 4, Keys: 12, Counters: 4, Think: 20 * time.Millisecond, Txn: Defaults().Txn}
+	p := Params{Slots: 4, Keys: 12, Counters: 4, Think: soak.Size(50*time.Millisecond, 20*time.Millisecond), Txn: Defaults().Txn}
 	p.Txn.Away = 500 * time.Millisecond
 	if name == "registers" {
 		p.Txn.Add, p.Txn.Increment, p.Txn.Nested = 4, 4, 40

@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	count   = flag.Int("sessions", 30, "how many sessions to run, with 40 requests each")
+	count   = flag.Int("sessions", soak.Size(12, 30), "how many sessions to run, with 40 requests each")
 	address = flag.String("address", "", "host:port of another server for TestPostgres, such as simulate serve")
 )
 

@@ -16,7 +16,7 @@ var changesHost = regexp.MustCompile(`^(ALTER TABLE|CREATE .* ON) host1\b`)
 func TestCombinations(t *testing.T) {
 	soak.Slow(t)
 	var hosts, changes, followed int
-	for seed := uint64(0); hosts < 6; seed++ {
+	for seed := uint64(0); hosts < soak.Size(3, 6); seed++ {
 		if seed == 200 {
 			t.Fatalf("only %d episodes have a combination", hosts)
 		}

@@ -281,7 +281,7 @@ func TestEpisodesRepeat(t *testing.T) {
 	soak.Slow(t)
 	var runs [2][]string
 	for i := range runs {
-		for seed := range uint64(3) {
+		for seed := range soak.Size[uint64](2, 3) {
 			e := differential.NewEpisode(loadCorpus(t), seed, "e1")
 			record(t, e, e.Run)
 			for _, step := range e.Steps {

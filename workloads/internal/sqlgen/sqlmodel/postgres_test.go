@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	schemas = flag.Uint64("schemas", 4, "the number of schemas to compare with PostgreSQL")
+	schemas = flag.Uint64("schemas", soak.Size[uint64](2, 4), "the number of schemas to compare with PostgreSQL")
 	first   = flag.Uint64("seed", 1, "the seed of the first schema")
 )
 
