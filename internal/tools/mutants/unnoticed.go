@@ -19,7 +19,7 @@ type forcedCondition struct {
 	Score
 }
 
-// conditionTrial gives the mutants of -conditions to the tests of one package after another.
+// conditionTrial runs the tests of one package after another with the mutants of -conditions.
 type conditionTrial struct {
 	lab       *Lab
 	unnoticed []*forcedCondition
@@ -107,7 +107,7 @@ func (t *conditionTrial) testPackages(packages []string) error {
 	return nil
 }
 
-// testPackage gives all unnoticed conditions to one test before it goes on to a slower one. So a
+// testPackage runs one test with all unnoticed conditions before it starts a slower test. So a
 // small budget leaves out slow tests, and not conditions.
 func (t *conditionTrial) testPackage(pkg string) error {
 	suite, err := t.lab.suiteOf(pkg)
@@ -152,7 +152,7 @@ func (t *conditionTrial) print(w io.Writer) {
 	}
 }
 
-// evidence tells whether an unnoticed condition lacks an input or an assertion.
+// evidence returns the text that shows whether an unnoticed condition lacks an input or an assertion.
 func (t *conditionTrial) evidence(c *forcedCondition) string {
 	switch {
 	case len(c.SlowTests) > 0:
