@@ -54,8 +54,18 @@ func shellWords(line string) (words []string) {
 var variables = strings.NewReplacer("$SLURM_ARRAY_TASK_ID", "3", "$(JOB_COMPLETION_INDEX)", "3", "${{ matrix.shard }}", "3", "{}", "3",
 	"$GITHUB_SHA", "0123456789abcdef0123456789abcdef01234567")
 
-// arguments are those of simulate in a line, also where another program starts it.
+// substitution matches a command whose output the shell inserts, such as $(mktemp -d).
+var substitution = regexp.MustCompile(`\$\([^()]*\)`)
+
+// arguments returns those of simulate in a line, also where another program starts it. A command
+// substitution among them counts as one word.
 func arguments(line string) (args []string, ok bool) {
+	line = substitution.ReplaceAllStringFunc(line, func(command string) string {
+		if strings.Contains(command, "simulate") {
+			return command
+		}
+		return "substituted"
+	})
 	words := shellWords(variables.Replace(line))
 	for i, w := range words {
 		if w == "simulate" || strings.HasPrefix(w, "./") && strings.HasSuffix(w, "/simulate") && (i == 0 || words[i-1] != "test") {
