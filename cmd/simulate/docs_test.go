@@ -60,13 +60,13 @@ var substitution = regexp.MustCompile(`\$\([^()]*\)`)
 // arguments returns those of simulate in a line, also where another program starts it. A command
 // substitution among them counts as one word.
 func arguments(line string) (args []string, ok bool) {
-	line = substitution.ReplaceAllStringFunc(line, func(command string) string {
+	line = substitution.ReplaceAllStringFunc(variables.Replace(line), func(command string) string {
 		if strings.Contains(command, "simulate") {
 			return command
 		}
 		return "substituted"
 	})
-	words := shellWords(variables.Replace(line))
+	words := shellWords(line)
 	for i, w := range words {
 		if w == "simulate" || strings.HasPrefix(w, "./") && strings.HasSuffix(w, "/simulate") && (i == 0 || words[i-1] != "test") {
 			args := words[i+1:]
