@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// DeclareInputs tells go test that the running test depends on all files below a folder. The test cache
+// DeclareInputs records all files below a folder as inputs of the running test. The cache of go test
 // knows only the files that the test's own process opens, so it would keep a pass after a change of what
 // a subprocess reads. Outside of a test, DeclareInputs does nothing.
 func DeclareInputs(folder string) error {

@@ -163,7 +163,7 @@ func TestBudgetTakesOldestStaleFigures(t *testing.T) {
 		figureData("new", "echo value 2", "1s"))
 	requireText(t, p.run(options{}), "6 of 7 figures are stale", "lacks its commit", "2020-01-02", "such as src/a")
 	requireText(t, p.read(pageFile), "| current |")
-	// The figures before it have used a part of the budget, so "exact" no longer fits.
+	// The figure "exact" costs more than the earlier figures leave of the budget.
 	want := "measuring new (about 1s)\n  It is 2.\nmeasuring older (about 1s)\n  It is 2.\nmeasuring newer (about 1s)\n  It is 2.\n" +
 		"beyond the budget: lost, costly, exact\n"
 	requireText(t, p.run(options{budget: time.Minute}), want)
