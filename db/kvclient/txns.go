@@ -22,6 +22,7 @@ type Txns struct {
 	hearts  hearts
 
 	ruleBroken func(description string) // see CheckRules; may be nil
+	observer   Observer                 // may be nil
 }
 
 // NewTxns returns a starter of transactions that send their batches to below, a

@@ -1,0 +1,56 @@
+package kvclient
+
+import (
+	"simulacrum/db/kv"
+	"simulacrum/sim/env"
+)
+
+// prepare sets up the next attempt after a retryable error. An aborted transaction gets a new ID.
+// Any other keeps its locks, and moves to the next epoch at a timestamp above the conflict.
+func (c *coordinator) prepare(err *kv.Error) {
+	c.sent = false
+	if err.Kind == kv.TransactionAborted || c.txn.Status == kv.Aborted {
+		c.s.p.Probe(ProbeTxnAborted)
+		c.s.metrics.Aborts++
+		c.cleanUp()
+		old := c.txn
+		c.txn = c.s.begin(old.Name, old.Priority, old.CommitWait)
+		c.txn.Isolation, c.txn.MixedLevels, c.txn.DeadlockTimeout = old.Isolation, old.MixedLevels, old.DeadlockTimeout
+		c.restarted(true)
+		return
+	}
+	c.s.p.Probe(ProbeTxnRestarted)
+	c.s.metrics.Restarts++
+	if c.attempts != nil {
+		c.attempts.Conflicted(c.txn, c.txn.WriteTS.Forward(retryAt(err)), err)
+	}
+	priority := c.txn.Priority
+	if d := err.Detail; err.Kind == kv.TransactionPush && d != nil && d.Pushee != nil {
+		priority = max(priority, d.Pushee.Priority-1)
+	}
+	c.txn.Restart(priority, retryAt(err))
+	c.restarted(false)
+}
+
+func (c *coordinator) restarted(newID bool) {
+	c.released = lockReleaser{}
+	for _, l := range c.chain() {
+		l.restarted(newID)
+	}
+}
+
+// Restart implements kv.TxnSender.
+func (c *coordinator) Restart(t env.Task) *kv.Error {
+	if err := c.lock(t); err != nil {
+		return err
+	}
+	defer c.unlock()
+	if c.state != txnRetry {
+		return kv.Errorf(kv.TransactionStatus, "no restart is due")
+	}
+	c.state, c.err = txnActive, nil
+	if c.attempts != nil {
+		c.attempts.Began(c.s.clock.PhysicalNow())
+	}
+	return nil
+}
