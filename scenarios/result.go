@@ -75,7 +75,7 @@ type Result struct {
 }
 
 // LivenessChecks are the names of verdicts that concern progress, not safety.
-var LivenessChecks = []string{"liveness", "unserved", "placement", "convergence", "deadlocks", "recovery", "finalization", "waits"}
+var LivenessChecks = []string{"liveness", "unserved", "placement", "convergence", "deadlocks", "recovery", "finalization", "waits", "progress"}
 
 // Judge implements harness.Deployment.
 func (x *run) Judge(o *harness.Outcome) []checker.Verdict {
@@ -139,6 +139,7 @@ func (x *run) judgePrefix(r *Result) []checker.Verdict {
 		all = append(all, x.schema.Verdict())
 	}
 	if x.watch != nil {
+		all = append(all, x.watch.AttemptVerdicts()...)
 		all = append(all, x.watch.PrefixVerdicts()...)
 	}
 	all = append(all, x.domiciled()...)
@@ -203,6 +204,7 @@ func (x *run) judge(r *Result) []checker.Verdict {
 	r.registers = x.workload.Registers(ctx)
 	all := x.workload.Check(r.History, ctx)
 	if x.watch != nil {
+		all = append(all, x.watch.AttemptVerdicts()...)
 		all = append(all, x.watch.Verdicts()...)
 		all = append(all, x.convergence())
 		if x.seeksDeadlocks() {

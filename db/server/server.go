@@ -160,6 +160,9 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 	if o, ok := cfg.Observer.(replica.RuleObserver); ok {
 		txns.CheckRules(o.RuleBroken)
 	}
+	if o, ok := cfg.Observer.(kvclient.Observer); ok {
+		txns.Observe(o)
+	}
 	local := kv.SenderFunc(s.send)
 	s.router = kvclient.NewRouter(e, regional{kvclient.NewTransport(e, s.rpc, cfg.NodeID, local, s.peers.address), s}, kvclient.Config{
 		Self: cfg.NodeID, FirstRange: s.firstRange, Clock: s.clock, Intercept: cfg.InterceptAttempts,
