@@ -179,16 +179,7 @@ func (h *sqlHandle) Do(t env.Task, ops ...driver.Op) (results []driver.OpResult,
 	if h.Closed() {
 		return nil, errBlockEnded
 	}
-	if slices.ContainsFunc(ops[1:], func(o driver.Op) bool { return o.Kind == driver.CPut || o.Kind == driver.InitPut }) {
-		if err := h.query(t, "SAVEPOINT batch"); err != nil {
-			return nil, err
-		}
-	}
 	err = h.call(t, func() error { results, err = h.sqlTx.Do(t, ops...); return err })
-	var condition *driver.ConditionError
-	if errors.As(err, &condition) && condition.Index > 0 {
-		err = cmp.Or(h.query(t, "ROLLBACK TO SAVEPOINT batch"), err)
-	}
 	return results, err
 }
 

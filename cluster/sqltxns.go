@@ -131,7 +131,7 @@ func (s *SQLSession) Txn(t env.Task, o workloads.TxnOptions, fn func(tx workload
 	}
 	for {
 		out.Attempts++
-		x := &sqlTx{s: s}
+		x := &sqlTx{s: s, alwaysDeletes: true}
 		err := s.conn.Query(t, begin, nil)
 		if err == nil {
 			if err = fn(x); err == nil && !x.ended {
@@ -168,6 +168,8 @@ type sqlTx struct {
 	s      *SQLSession
 	ended  bool
 	points int
+
+	alwaysDeletes bool // see delete
 }
 
 var _ workloads.Tx = (*sqlTx)(nil)
@@ -217,15 +219,14 @@ func (x *sqlTx) get(t env.Task, k []byte) ([]byte, error) {
 
 func (x *sqlTx) put(t env.Task, k, v []byte) error {
 	if v == nil {
-		_, _, err := x.run(t, "delete", types.Bytes(k))
-		return err
+		return x.delete(t, k)
 	}
 	_, _, err := x.run(t, "put", types.Bytes(k), nameOf(k), types.Bytes(v))
 	return err
 }
 
-// Do implements workloads.Tx.
-func (x *sqlTx) Do(t env.Task, ops ...workloads.Op) ([]workloads.OpResult, error) {
+// runOps runs operations in order, up to the first error.
+func (x *sqlTx) runOps(t env.Task, ops []workloads.Op) ([]workloads.OpResult, error) {
 	out := make([]workloads.OpResult, len(ops))
 	for i := 0; i < len(ops); i++ {
 		var err error

@@ -81,6 +81,8 @@ func (s *Scenario) validateWorkload() (toml.Key, error) {
 		return toml.Key{"workload", "keys"}, errors.New("keys, counters and hot-percent must be at least 1; for no hot keys, set hot = 0")
 	case w.Mix == (Mix{}) || w.Registers+w.Increments+w.Sets == 0:
 		return toml.Key{"workload", "mix"}, errors.New("all weights are 0: give some kind of operation a weight")
+	case w.SQL && w.Txn.CommitWait && s.Knobs.Set["txn.commit_wait"].N == 0:
+		return toml.Key{"workload", "txn", "commit-wait"}, errors.New(`a SQL transaction cannot ask for commit wait: set "txn.commit_wait" = 1 in [knobs.set]`)
 	case w.Think < 0:
 		return toml.Key{"workload", "think"}, fmt.Errorf(`think = %q: use "0s" for no pause`, w.Think)
 	}
