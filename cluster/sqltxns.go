@@ -113,7 +113,7 @@ func sqlError(err error) error {
 
 // Txn implements workloads.Txns.
 func (s *SQLSession) Txn(t env.Task, o workloads.TxnOptions, fn func(tx workloads.Tx) error) (workloads.TxnResult, error) {
-	before := t.SetDeadline(s.env.Mono() + s.client.cluster.cfg.ClientTimeout)
+	before := t.SetDeadline(s.txnDeadline(o))
 	defer t.SetDeadline(before)
 	var out workloads.TxnResult
 	if err := s.connect(t); err != nil {

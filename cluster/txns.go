@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
@@ -13,10 +14,9 @@ import (
 
 var _ workloads.Txns = (*Session)(nil)
 
-// Txn implements workloads.Txns. The client's time-out is for the whole, with all its
-// attempts.
+// Txn implements workloads.Txns. All attempts share one deadline.
 func (s *Session) Txn(t env.Task, o workloads.TxnOptions, fn func(tx workloads.Tx) error) (workloads.TxnResult, error) {
-	before := t.SetDeadline(s.env.Mono() + s.client.cluster.cfg.ClientTimeout)
+	before := t.SetDeadline(s.txnDeadline(o))
 	defer t.SetDeadline(before)
 	b := &begun{remote: s.txns}
 	db := s.db.WithTxns(b)
@@ -49,6 +49,14 @@ func (s *Session) Txn(t env.Task, o workloads.TxnOptions, fn func(tx workloads.T
 	commit := handle.CommitTimestamp()
 	out.Commit = workloads.Timestamp{Wall: commit.Wall, Logical: commit.Logical}
 	return out, nil
+}
+
+// txnDeadline returns the deadline of a transaction that begins now, or 0 if it has none.
+func (s *Session) txnDeadline(o workloads.TxnOptions) time.Duration {
+	if o.Patient {
+		return 0
+	}
+	return s.env.Mono() + s.client.cluster.cfg.ClientTimeout
 }
 
 // begun is a kv.TxnStarter for one transaction, which it keeps.

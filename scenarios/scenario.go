@@ -170,6 +170,8 @@ type Txn struct {
 	Fixed       int      `toml:"fixed"`        // of 100 fix their timestamp in the middle
 	PerKey      int      `toml:"per-key"`      // appends, after which a list gives way to another
 	CommitWait  bool     `toml:"commit-wait"`  // commits are waited out, and order in real time is judged across keys
+
+	Patient int `toml:"patient,omitzero"` // of 100 transactions have no client time-out
 }
 
 // Checks bound what is judged beside safety.
@@ -251,14 +253,14 @@ func txnOf(x workloads.Txn) Txn {
 	return Txn{Ops: x.Ops, Read: x.Read, Write: x.Write, CAS: x.CAS, InitPut: x.InitPut, Delete: x.Delete, DeleteRange: x.DeleteRange,
 		Scan: x.Scan, Reverse: x.Reverse, Limited: x.Limited, Add: x.Add, Increment: x.Increment, Shared: x.Shared, Exclusive: x.Exclusive,
 		ReadOnly: x.ReadOnly, Past: x.Past, Nested: x.Nested, Alone: x.Alone, Long: x.Long, Pause: Duration(x.Pause),
-		Vanish: x.Vanish, Away: Duration(x.Away), Low: x.Low, High: x.High, Again: x.Again, Fixed: x.Fixed, PerKey: x.PerKey, CommitWait: x.CommitWait}
+		Vanish: x.Vanish, Away: Duration(x.Away), Low: x.Low, High: x.High, Again: x.Again, Fixed: x.Fixed, PerKey: x.PerKey, CommitWait: x.CommitWait, Patient: x.Patient}
 }
 
 func (x Txn) params() workloads.Txn {
 	return workloads.Txn{Ops: x.Ops, Read: x.Read, Write: x.Write, CAS: x.CAS, InitPut: x.InitPut, Delete: x.Delete, DeleteRange: x.DeleteRange,
 		Scan: x.Scan, Reverse: x.Reverse, Limited: x.Limited, Add: x.Add, Increment: x.Increment, Shared: x.Shared, Exclusive: x.Exclusive,
 		ReadOnly: x.ReadOnly, Past: x.Past, Nested: x.Nested, Alone: x.Alone, Long: x.Long, Pause: time.Duration(x.Pause),
-		Vanish: x.Vanish, Away: time.Duration(x.Away), Low: x.Low, High: x.High, Again: x.Again, Fixed: x.Fixed, PerKey: x.PerKey, CommitWait: x.CommitWait}
+		Vanish: x.Vanish, Away: time.Duration(x.Away), Low: x.Low, High: x.High, Again: x.Again, Fixed: x.Fixed, PerKey: x.PerKey, CommitWait: x.CommitWait, Patient: x.Patient}
 }
 
 // String returns the scenario as a file that parses back to it.

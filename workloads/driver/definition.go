@@ -30,7 +30,7 @@ const (
 	ReadsPriority = " txn.low txn.high "         // DrawPriority
 	ReadsLocks    = " txn.shared txn.exclusive " // DrawLock
 	// ReadsPlan is for DrawPlan.
-	ReadsPlan = ReadsTxn + ReadsPriority + "txn.past txn.read-only txn.ops txn.nested txn.long txn.pause txn.fixed txn.vanish txn.away "
+	ReadsPlan = ReadsTxn + ReadsPriority + "txn.past txn.read-only txn.ops txn.nested txn.long txn.pause txn.fixed txn.vanish txn.away txn.patient "
 )
 
 // NewBase returns the shared state of one run of the named workload. Parameters that are zero

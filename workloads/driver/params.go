@@ -88,6 +88,8 @@ type Txn struct {
 	// Fixed is how many that write commit at the timestamp at which they have read in
 	// the middle, or not at all.
 	Fixed int
+	// Patient is how many have no client time-out, so that they can starve, or outlast a long fault.
+	Patient int
 	// PerKey is after how many appends a list gives way to a new one.
 	PerKey int
 	// CommitWait has every commit waited out, and the run judged for order in real
@@ -149,7 +151,7 @@ func (p Params) Validate() error {
 
 func (x Txn) validate() error {
 	weights := []int{x.Read, x.Write, x.CAS, x.InitPut, x.Delete, x.DeleteRange, x.Scan, x.Reverse, x.Limited, x.Add, x.Increment}
-	shares := []int{x.Shared + x.Exclusive, x.ReadOnly + x.Past + x.Alone, x.Nested, x.Long, x.Low + x.High, x.Again, x.Fixed}
+	shares := []int{x.Shared + x.Exclusive, x.ReadOnly + x.Past + x.Alone, x.Nested, x.Long, x.Low + x.High, x.Again, x.Fixed, x.Patient}
 	switch {
 	case x.Ops < 1 || x.Ops > 64:
 		return fmt.Errorf("txn.ops = %d: use 1 to 64 operations per transaction", x.Ops)
@@ -157,7 +159,7 @@ func (x Txn) validate() error {
 		return fmt.Errorf("a weight of txn is below 0: leave an operation out with 0")
 	case x.Read == 0 || x.Write == 0:
 		return fmt.Errorf("txn.read = %d and txn.write = %d: use at least 1, or there is nothing to check", x.Read, x.Write)
-	case min(x.Shared, x.Exclusive, x.ReadOnly, x.Past, x.Nested, x.Alone, x.Long, x.Low, x.High, x.Again, x.Fixed) < 0 || slices.Max(shares) > 100:
+	case min(x.Shared, x.Exclusive, x.ReadOnly, x.Past, x.Nested, x.Alone, x.Long, x.Low, x.High, x.Again, x.Fixed, x.Patient) < 0 || slices.Max(shares) > 100:
 		return fmt.Errorf("a percentage in txn is out of range: use 0 to 100 for each, and for each of the sums shared + exclusive, read-only + past + alone, and low + high")
 	case x.Vanish < 0 || x.Vanish > 1000:
 		return fmt.Errorf("txn.vanish = %d: use 0 to 1000, per 1,000 transactions", x.Vanish)

@@ -148,6 +148,7 @@ func (b *Base) drawOne(c *Client, next func(readOnly bool, before []Move) Move) 
 	if r.IntN(1000) < x.Vanish {
 		p.VanishAt, p.away, p.goesOn = r.IntN(len(p.Moves)), Exponential(r, x.Away), r.IntN(2) == 0
 	}
+	p.Options.Patient = x.Patient > 0 && r.IntN(100) < x.Patient
 	return p
 }
 
@@ -187,14 +188,19 @@ func nest(c *Client, moves []Move, next func(before []Move) Move, depth int) []M
 	return slices.Concat(moves[:at], []Move{m}, moves[at:])
 }
 
-// RunPlan does a transaction along its course. exec does a move, and last what is to
-// be done before the commit. Half of the clients send their last write together with
-// the commit.
+// RunPlan runs a plan as one transaction. It calls exec for each move, and last, if not nil, before
+// the commit. Half of the transactions send their last write together with the commit.
 func (b *Base) RunPlan(t env.Task, c *Client, p Plan, exec func(x *Transaction, m Move) error, last func(x *Transaction) error) Outcome {
 	atOnce := c.Rand.IntN(2) == 0
 	return b.Transact(t, c, p.Options, func(x *Transaction) error {
+		// Without a time-out, retries would outlast the run, and a client that is rolled back for
+		// its absence would be absent again for ever.
+		patientRetry := p.Options.Patient && x.attempts > 1
+		if patientRetry && c.Done() {
+			return ErrRollback
+		}
 		for i, m := range p.Moves {
-			if i == p.VanishAt {
+			if i == p.VanishAt && !patientRetry {
 				if err := x.Pause(t, p.away); err != nil {
 					return err
 				}

@@ -24,6 +24,8 @@ type TxnOptions struct {
 	Priority Priority
 	// CommitWait has the commit waited out, for order in real time across keys.
 	CommitWait bool
+	// Patient exempts the transaction and its retries from the client's time-out.
+	Patient bool
 }
 
 // Priority is the rank of a transaction among those that want the same keys: one of
