@@ -34,6 +34,7 @@
 //
 //	kv.TxnHandle --> coordinator     what may follow what; restarts; commit-wait; cleaning up
 //	                   heartbeater   chooses the anchor, keeps the record alive, notices aborts
+//	                   readLocker    locks the reads that keep a transaction from committing
 //	                   sequencer     numbers writes, so that they can be told apart and ignored
 //	                   pipeliner     writes in flight and their proofs; the footprint of locks
 //	                   refresher     what was read; moves it up in time

@@ -109,6 +109,7 @@ var coordinatorRules = fieldrule.Table[coordinator]{
 	fieldrule.Free[coordinator]("txn.TxnMeta.Sequence", "each request has its own, from seq.last"),
 	fieldrule.Free[coordinator]("heart.due heart.recorded", "they decide only when the next heartbeat is sent"),
 	fieldrule.Free[coordinator]("s watch attempts heart.c heart.next seq.next pipe.c pipe.next reads.c reads.next commit last", "only newCoordinator sets them"),
+	fieldrule.Free[coordinator]("locker", "it only adds locks to reads, which are still refreshed"),
 	fieldrule.Free[coordinator]("checked", "it is the previous value for these rules"),
 }
 

@@ -8,7 +8,7 @@ import (
 	"simulacrum/sim/env"
 )
 
-// Observer lets a check follow all transactions of a gateway, whoever their clients are.
+// Observer lets a check follow all transactions of a gateway, including those of SQL sessions.
 type Observer interface {
 	// ObserveTxn returns the observer of a new transaction. maxOffset is that of the gateway's clock.
 	ObserveTxn(gateway kv.NodeID, maxOffset time.Duration) AttemptObserver

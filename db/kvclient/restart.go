@@ -39,7 +39,7 @@ func (c *coordinator) restarted(newID bool) {
 	}
 }
 
-// Restart implements kv.TxnSender.
+// Restart implements kv.TxnSender. The attempt begins at the present, or above its conflict if that is later.
 func (c *coordinator) Restart(t env.Task) *kv.Error {
 	if err := c.lock(t); err != nil {
 		return err
@@ -49,6 +49,11 @@ func (c *coordinator) Restart(t env.Task) *kv.Error {
 		return kv.Errorf(kv.TransactionStatus, "no restart is due")
 	}
 	c.state, c.err = txnActive, nil
+	// The conflict may be seconds old. An attempt that began just above the closed timestamp would be
+	// pushed again as soon as that moves. A weak transaction takes a new snapshot by itself.
+	if !c.txn.Isolation.Weak() {
+		c.txn.Refreshed(c.s.clock.Now())
+	}
 	if c.attempts != nil {
 		c.attempts.Began(c.s.clock.PhysicalNow())
 	}

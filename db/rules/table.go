@@ -124,6 +124,8 @@ var table = []Rule{
 	{"A transaction record follows its state machine", EndTxnRefused},
 	{"A transaction that has read for a long time is not expired when it first writes", LateFirstWrite},
 	{"A transaction that retries after a failed commit is not expired", HeartbeatResumed},
+	{"A restart begins at the present", "txn: next epoch"},
+	{"A transaction whose refreshes keep failing locks those reads", StarvingReadLocked},
 	{"Recovery decides a staging transaction from its in-flight writes", "txn: writes in flight asked for, before the record is told"},
 	{"A read counts even if the write that made it is rolled back", RolledBackWriteNoted},
 	{"A client learns the outcome of a commit during which the leaseholder crashed", "txn: a commit in doubt has taken effect"},

@@ -6,7 +6,7 @@
 // make for a distributed query.
 //
 // The check "progress" bounds the restarts of a transaction that has no lasting rival. Contention and
-// faults justify any number of restarts, but only while they go on. A conflict at a timestamp from
+// faults justify any number of restarts, but only while they last. A conflict at a timestamp from
 // before the attempt began is over, and an attempt at the present would not have met it. Only such
 // restarts count, so the bound depends on no knob and needs no excuse for faults.
 package attempts

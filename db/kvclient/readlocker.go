@@ -1,0 +1,72 @@
+package kvclient
+
+import (
+	"slices"
+
+	"simulacrum/db/keys"
+	"simulacrum/db/kv"
+	"simulacrum/db/rules"
+	"simulacrum/sim/env"
+)
+
+// optimisticAttempts is the number of epochs in which a transaction's plain reads take no locks.
+const optimisticAttempts = 3
+
+// readLocker is the link before the sequencer that keeps a writing transaction from starving.
+//
+// Some transactions are pushed in each attempt, wherever it begins: one that takes longer than
+// closed.lag, for example. If it reads a key that changes often, no refresh succeeds. So later attempts
+// take shared locks where a refresh has failed, and the writers of those keys wait. The locks only
+// help progress. The refresh still validates the reads, so they need not be replicated.
+type readLocker struct {
+	c       *coordinator
+	next    kv.Sender
+	changed spanSet // reads of any attempt whose refresh has failed
+}
+
+// noteChanged records a read whose refresh has failed. Locks on system keys or on the catalog could
+// block work that the transaction waits for without the knowledge of deadlock detection.
+func (l *readLocker) noteChanged(s keys.Span) {
+	if !s.Key.Less(catalogEnd) {
+		l.changed.add(s, l.c.s.set.refreshBytes)
+	}
+}
+
+// Send implements kv.Sender.
+func (l *readLocker) Send(t env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
+	starving := ba.Txn.Epoch >= optimisticAttempts && ba.Txn.IsLocking()
+	// With MixedLevels, clients can rely on a statement taking the same locks as in PostgreSQL.
+	mayLock := !ba.Txn.MixedLevels && ba.WaitPolicy == kv.WaitBlock
+	if starving && mayLock {
+		ba.Requests = slices.Clone(ba.Requests)
+		for i, r := range ba.Requests {
+			if isPlainRead(r) && slices.ContainsFunc(l.changed.spans, r.Span().Overlaps) {
+				l.c.s.p.Probe(rules.StarvingReadLocked)
+				ba.Requests[i] = withSharedLock(r)
+			}
+		}
+	}
+	return l.next.Send(t, ba)
+}
+
+func isPlainRead(r kv.Request) bool { return r.Method().ReadsOnly() && !isLockingRead(r) }
+
+// withSharedLock returns a copy of a read that takes an unreplicated shared lock.
+func withSharedLock(r kv.Request) kv.Request {
+	shared := kv.Locking{Lock: kv.LockShared, Durability: kv.Unreplicated}
+	switch r := r.(type) {
+	case *kv.GetRequest:
+		locking := *r
+		locking.Locking = shared
+		return &locking
+	case *kv.ScanRequest:
+		locking := *r
+		locking.Locking = shared
+		return &locking
+	case *kv.ReverseScanRequest:
+		locking := *r
+		locking.Locking = shared
+		return &locking
+	}
+	return r
+}
