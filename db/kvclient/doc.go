@@ -36,6 +36,7 @@
 //	                   heartbeater   chooses the anchor, keeps the record alive, notices aborts
 //	                   readLocker    locks the reads that keep a transaction from committing
 //	                   sequencer     numbers writes, so that they can be told apart and ignored
+//	                   abortGuard    withholds responses if the transaction may have been aborted
 //	                   pipeliner     writes in flight and their proofs; the footprint of locks
 //	                   refresher     what was read; moves it up in time
 //	                   or weakSender snapshots and commit timestamps of the weak isolation levels

@@ -110,6 +110,7 @@ var coordinatorRules = fieldrule.Table[coordinator]{
 	fieldrule.Free[coordinator]("heart.due heart.recorded", "they decide only when the next heartbeat is sent"),
 	fieldrule.Free[coordinator]("s watch attempts heart.c heart.next seq.next pipe.c pipe.next reads.c reads.next commit last", "only newCoordinator sets them"),
 	fieldrule.Free[coordinator]("locker", "it only adds locks to reads, which are still refreshed"),
+	fieldrule.MonotonicTime("guard", func(c *coordinator) hlc.Timestamp { return c.guard.record.confirmed }),
 	fieldrule.Free[coordinator]("checked", "it is the previous value for these rules"),
 }
 

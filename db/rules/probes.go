@@ -68,6 +68,7 @@ const (
 	LateFirstWrite                  env.Probe = Prefix + "first write after a heartbeat interval"
 	HeartbeatResumed                env.Probe = Prefix + "heartbeat resumed for a retry"
 	StarvingReadLocked              env.Probe = Prefix + "read of a starving transaction locked"
+	RecordQueriedAfterRead          env.Probe = Prefix + "transaction record queried after a read"
 	RolledBackWriteNoted            env.Probe = Prefix + "rolled-back write recorded as a read"
 	LocksResolvedConcurrently       env.Probe = Prefix + "many locks resolved concurrently"
 	FinishedLockResolvedWithoutWait env.Probe = Prefix + "non-waiting request resolved a finished transaction's lock"

@@ -126,6 +126,7 @@ var table = []Rule{
 	{"A transaction that retries after a failed commit is not expired", HeartbeatResumed},
 	{"A restart begins at the present", "txn: next epoch"},
 	{"A transaction whose refreshes keep failing locks those reads", StarvingReadLocked},
+	{"A transaction that may have been aborted stops reading", RecordQueriedAfterRead},
 	{"Recovery decides a staging transaction from its in-flight writes", "txn: writes in flight asked for, before the record is told"},
 	{"A read counts even if the write that made it is rolled back", RolledBackWriteNoted},
 	{"A client learns the outcome of a commit during which the leaseholder crashed", "txn: a commit in doubt has taken effect"},
