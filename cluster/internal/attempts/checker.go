@@ -11,8 +11,9 @@ import (
 )
 
 const (
-	// maxNeedlessRestarts is how often conflicts that are over may restart one transaction.
-	maxNeedlessRestarts = 3
+	// maxNeedlessRestarts is how often conflicts that are over may restart one transaction. A second
+	// one shows that restarts do not catch up with the present.
+	maxNeedlessRestarts = 1
 	// maxDetails is the number of violations that a verdict describes.
 	maxDetails = 10
 )
