@@ -31,16 +31,32 @@ func (l *ledger) sorted() []string { return slices.Sorted(slices.Values(l.keys))
 
 func (l *ledger) Setup(env.Task, *driver.Client) error { return nil }
 
-// Once does one transaction, or one operation outside of any.
+// Once runs one transaction, or one operation outside of any.
 func (l *ledger) Once(t env.Task, c *driver.Client) driver.Outcome {
 	if c.Rand.IntN(100) < l.Txn.Alone {
 		return l.alone(t, c)
 	}
 	p := l.DrawPlan(c, func(readOnly bool, before []driver.Move) driver.Move { return l.next(c, readOnly, before) })
+	if p.Options.Patient && p.VanishAt > 0 {
+		rereadAroundAbsence(&p)
+	}
 	sorted := l.sorted()
 	return l.RunPlan(t, c, p,
 		func(x *driver.Transaction, m driver.Move) error { return l.exec(t, x, m, sorted) },
 		func(x *driver.Transaction) error { return l.mark(t, x) })
+}
+
+// rereadAroundAbsence makes a client read the registers that it has used, both before and after it is
+// away. Whatever has happened to its transaction meanwhile, it must get the same values or an error.
+func rereadAroundAbsence(p *driver.Plan) {
+	var reads []driver.Move
+	for _, m := range p.Moves[:p.VanishAt] {
+		if ofOneKey(m.Kind) {
+			reads = append(reads, driver.Move{Kind: driver.MoveRead, At: m.At})
+		}
+	}
+	p.Moves = slices.Concat(p.Moves[:p.VanishAt], reads, reads, p.Moves[p.VanishAt:])
+	p.VanishAt += len(reads)
 }
 
 // alone runs one operation outside a transaction, so that transactions conflict with those too.
