@@ -62,7 +62,7 @@ func (g *swarm) allow(f Fault) bool {
 }
 
 // allowedKinds returns those of the kinds that the scenario allows.
-func (g *swarm) allowedKinds(all ...Kind) []Kind {
+func (g *catalogue) allowedKinds(all ...Kind) []Kind {
 	return slices.DeleteFunc(all, func(k Kind) bool { return g.excluded(k) || !slices.Contains(g.Families, k.Family()) })
 }
 
@@ -141,7 +141,7 @@ func (g *swarm) ambush(at Trigger) {
 }
 
 // role draws the node that reaches the trigger, or one of the system's roles.
-func (g *swarm) role() string {
+func (g *catalogue) role() string {
 	if roles := withPrefix(g.Probes, env.RolePrefix); len(roles) > 0 && !g.one(3) {
 		return roleSelector + pick(g.Rand, roles)
 	}

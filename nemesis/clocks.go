@@ -19,7 +19,7 @@ func init() {
 	define(ClockStep, definition{
 		name: "clock-step", family: Clock, params: "by", needs: "by",
 		doc:  "wall clocks jump, and are corrected when all faults heal",
-		draw: (*swarm).clockJump, weight: 1,
+		draw: (*catalogue).clockJump, weight: 1,
 		apply: (*Runner).moveClocks, real: true,
 		evidence: eachEndpoint,
 		cost:     &cost{forces: Model.untilHealed, skews: stepSkew, hinders: alwaysHinders},
@@ -27,7 +27,7 @@ func init() {
 	define(ClockOffset, definition{
 		name: "clock-offset", family: Clock, params: "by", needs: "by", lasting: true,
 		doc:  "wall clocks jump, and jump back when the fault ends",
-		draw: (*swarm).clockJump, weight: 1,
+		draw: (*catalogue).clockJump, weight: 1,
 		apply: (*Runner).moveClocks, real: true,
 		evidence: eachEndpoint,
 		cost:     &cost{skews: offsetSkew, hinders: alwaysHinders},
@@ -35,7 +35,7 @@ func init() {
 	define(ClockDrift, definition{
 		name: "clock-drift", family: Clock, params: "ppm", needs: "ppm", lasting: true,
 		doc:  "clocks run fast or slow, in parts per million",
-		draw: (*swarm).clockDrift, weight: 1,
+		draw: (*catalogue).clockDrift, weight: 1,
 		apply:    (*Runner).bendClocks,
 		evidence: eachEndpoint,
 		cost:     &cost{skews: driftSkew, hinders: alwaysHinders},
@@ -43,7 +43,7 @@ func init() {
 	define(ClockStrobe, definition{
 		name: "clock-strobe", family: Clock, params: "by period", needs: "by period", lasting: true,
 		doc:  "wall clocks jump back and forth once per period",
-		draw: (*swarm).clockStrobe, weight: 1,
+		draw: (*catalogue).clockStrobe, weight: 1,
 		apply: (*Runner).strobe, real: true,
 		evidence: eachEndpoint,
 		cost:     &cost{skews: strobeSkew, hinders: alwaysHinders},
@@ -51,7 +51,7 @@ func init() {
 	define(ClockFreeze, definition{
 		name: "clock-freeze", family: Clock, lasting: true,
 		doc:  "wall clocks stop",
-		draw: (*swarm).clockFreeze, weight: 1,
+		draw: (*catalogue).clockFreeze, weight: 1,
 		apply:    (*Runner).bendClocks,
 		evidence: eachEndpoint,
 		cost:     &cost{skews: freezeSkew, hinders: alwaysHinders},
@@ -59,22 +59,22 @@ func init() {
 }
 
 // oneClock draws the node whose clock is wrong.
-func (g *swarm) oneClock(f *Fault) {
+func (g *catalogue) oneClock(f *Fault) {
 	g.some() // unused, but without this draw every seed would get another plan
 	g.oneNode(f)
 }
 
-func (g *swarm) clockJump(f *Fault) {
+func (g *catalogue) clockJump(f *Fault) {
 	g.oneClock(f)
 	f.By = g.jump(f.Who[0][0])
 }
 
-func (g *swarm) clockStrobe(f *Fault) {
+func (g *catalogue) clockStrobe(f *Fault) {
 	g.clockJump(f)
 	f.Period = g.between(5*time.Millisecond, time.Second)
 }
 
-func (g *swarm) clockDrift(f *Fault) {
+func (g *catalogue) clockDrift(f *Fault) {
 	g.oneClock(f)
 	f.PPM = pick(g.Rand, []int64{200, 5_000, 20_000, 100_000})
 	if g.one(2) {
@@ -82,7 +82,7 @@ func (g *swarm) clockDrift(f *Fault) {
 	}
 }
 
-func (g *swarm) clockFreeze(f *Fault) {
+func (g *catalogue) clockFreeze(f *Fault) {
 	g.oneClock(f)
 	if !g.BeyondMaxOffset { // a frozen clock falls behind by the fault's duration
 		f.For = g.between(time.Millisecond, max(g.Model.MaxOffset, 2*time.Millisecond))
@@ -91,7 +91,7 @@ func (g *swarm) clockFreeze(f *Fault) {
 
 // jump draws how far a node's clock moves: close to as far as is allowed, or, if
 // that is asked for, well beyond.
-func (g *swarm) jump(name string) time.Duration {
+func (g *catalogue) jump(name string) time.Duration {
 	at := func(i int) time.Duration {
 		if i < len(g.Model.Offsets) {
 			return g.Model.Offsets[i]

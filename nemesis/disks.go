@@ -33,70 +33,70 @@ func init() {
 	define(StallDisk, definition{
 		name: "disk-stall", family: Disk, lasting: true, nodes: true,
 		doc:  "no sync completes until the fault ends; reads and writes continue",
-		draw: (*swarm).victims, weight: 1,
+		draw: (*catalogue).victims, weight: 1,
 		apply: onDisks(DiskStall), cost: unresponsive,
 		evidence: eachEndpoint,
 	})
 	define(FullDisk, definition{
 		name: "disk-full", family: Disk, lasting: true, nodes: true,
 		doc:  "writes that need space fail",
-		draw: (*swarm).victims, weight: 1,
+		draw: (*catalogue).victims, weight: 1,
 		apply: onDisks(DiskFull), cost: unresponsive,
 		evidence: eachEndpoint,
 	})
 	define(WriteError, definition{
 		name: "disk-write-error", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true,
 		doc:  "a share of writes fails",
-		draw: (*swarm).diskErrors, weight: 1,
+		draw: (*catalogue).diskErrors, weight: 1,
 		apply: onDisks(DiskWriteError), ioErrors: true, cost: unresponsive,
 		evidence: eachEndpoint,
 	})
 	define(SyncError, definition{
 		name: "disk-sync-error", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true,
 		doc:  "a share of syncs fails, and their data may be lost",
-		draw: (*swarm).diskErrors, weight: 1,
+		draw: (*catalogue).diskErrors, weight: 1,
 		apply: onDisks(DiskSyncError), ioErrors: true, cost: unresponsive,
 		evidence: eachEndpoint,
 	})
 	define(ReadError, definition{
 		name: "disk-read-error", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true,
 		doc:  "a share of file reads fails",
-		draw: (*swarm).diskErrors, weight: 1,
+		draw: (*catalogue).diskErrors, weight: 1,
 		apply: onDisks(DiskReadError), ioErrors: true, cost: unresponsive,
 		evidence: eachEndpoint,
 	})
 	define(BitRot, definition{
 		name: "bit-rot", family: Disk, params: "sectors", lasting: true, nodes: true, named: true,
 		doc:   "one bit flips in each of several sectors (default 16); a node that detects it exits; detected or not, the disk is replaced by an empty one when the fault ends",
-		draw:  (*swarm).rottenSectors,
+		draw:  (*catalogue).rottenSectors,
 		apply: onSectors(DiskRot, usualRot), cost: corruption,
 		evidence: eachEndpoint,
 	})
 	define(LostWrite, definition{
 		name: "disk-lost-write", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true, named: true,
 		doc:  "a share of syncs succeeds without storing its data; the disk is replaced as after bit-rot; drawn only if kinds names it",
-		draw: (*swarm).syncRate, onRequest: true,
+		draw: (*catalogue).syncRate, onRequest: true,
 		apply: onDisks(DiskLostWrite), losesWrites: true, cost: corruption,
 		evidence: eachEndpoint,
 	})
 	define(MisdirectedWrite, definition{
 		name: "disk-misdirected-write", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true, named: true,
 		doc:  "a share of syncs stores one sector over another; the disk is replaced as after bit-rot; drawn only if kinds names it",
-		draw: (*swarm).syncRate, onRequest: true,
+		draw: (*catalogue).syncRate, onRequest: true,
 		apply: onDisks(DiskMisdirectedWrite), losesWrites: true, cost: corruption,
 		evidence: eachEndpoint,
 	})
 	define(MisdirectedRead, definition{
 		name: "disk-misdirected-read", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true, named: true,
 		doc:  "a share of reads returns bytes from another place; the disk is replaced as after bit-rot; drawn only if kinds names it",
-		draw: (*swarm).readRate, onRequest: true,
+		draw: (*catalogue).readRate, onRequest: true,
 		apply: onDisks(DiskMisdirectedRead), losesWrites: true, cost: corruption,
 		evidence: eachEndpoint,
 	})
 	define(UnreadableSectors, definition{
 		name: "disk-unreadable", family: Disk, params: "sectors", lasting: true, nodes: true, named: true,
 		doc:  "reads of several sectors (default 8) fail; the disk is replaced as after bit-rot; drawn only if kinds names it",
-		draw: (*swarm).unreadableSectors, onRequest: true,
+		draw: (*catalogue).unreadableSectors, onRequest: true,
 		apply: onSectors(DiskUnreadable, usualUnreadable), ioErrors: true, cost: corruption,
 		evidence: eachEndpoint,
 	})
@@ -107,23 +107,25 @@ var corruption = &cost{forces: Model.untilRepaired, disables: always[*force], ch
 
 var slowDiskFactors = []int64{3, 10, 50, 300}
 
-func (g *swarm) diskErrors(f *Fault) {
+func (g *catalogue) diskErrors(f *Fault) {
 	g.victims(f)
 	f.Rate = pick(g.Rand, []int64{1_000, 10_000, 100_000, 1_000_000})
 }
 
 // The kinds that corrupt data draw only their parameters: sectorFaults and rots choose the victim.
 
-func (g *swarm) syncRate(f *Fault) { f.Rate = pick(g.Rand, []int64{5_000, 30_000, 200_000, 1_000_000}) }
+func (g *catalogue) syncRate(f *Fault) {
+	f.Rate = pick(g.Rand, []int64{5_000, 30_000, 200_000, 1_000_000})
+}
 
 // readRate draws higher rates than syncRate, because reads of files are much rarer than syncs.
-func (g *swarm) readRate(f *Fault) {
+func (g *catalogue) readRate(f *Fault) {
 	f.Rate = pick(g.Rand, []int64{20_000, 100_000, 300_000, 1_000_000})
 }
 
-func (g *swarm) unreadableSectors(f *Fault) { f.Sectors = pick(g.Rand, []int64{1, 4, 30}) }
+func (g *catalogue) unreadableSectors(f *Fault) { f.Sectors = pick(g.Rand, []int64{1, 4, 30}) }
 
-func (g *swarm) rottenSectors(f *Fault) {
+func (g *catalogue) rottenSectors(f *Fault) {
 	if g.one(3) {
 		f.Sectors = pick(g.Rand, []int64{1, 4, 100, 1000})
 	}
@@ -199,7 +201,7 @@ func (f Fault) checkDisk(topo Topology) error {
 
 // pickDisk limits most disk faults of nodes with several disks to one of them. It draws nothing if
 // a target has only one.
-func (g *swarm) pickDisk(f *Fault) {
+func (g *catalogue) pickDisk(f *Fault) {
 	if f.Kind.Family() != Disk {
 		return
 	}
@@ -228,7 +230,7 @@ func (g *swarm) sectorFaults() {
 		}
 		f := Fault{Kind: pick(g.Rand, named), Who: [][]string{{victim}}, Times: 1, For: time.Second + g.length()}
 		f.At.T = g.From + g.below(g.To-g.From)
-		kinds[f.Kind].draw(g, &f)
+		kinds[f.Kind].draw(&g.catalogue, &f)
 		g.pickDisk(&f)
 		if g.accept(f) && g.one(2) {
 			restart := Fault{Kind: pick(g.Rand, []Kind{Crash, PowerLoss}), Who: f.Who, Times: 1, For: g.between(0, time.Second)}
@@ -252,7 +254,7 @@ func (g *swarm) rots(on []Family) {
 	for range 1 + g.IntN(2) {
 		f := Fault{Kind: BitRot, Who: [][]string{{g.node().Name}}, Times: 1, For: g.length()}
 		f.At.T = g.From + g.below(g.To-g.From)
-		kinds[f.Kind].draw(g, &f)
+		kinds[f.Kind].draw(&g.catalogue, &f)
 		g.pickDisk(&f)
 		g.accept(f)
 	}

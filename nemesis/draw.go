@@ -9,7 +9,7 @@ import (
 )
 
 // fault draws one fault of a kind, without its trigger.
-func (g *swarm) fault(k Kind, family Family) Fault {
+func (g *catalogue) fault(k Kind, family Family) Fault {
 	f := Fault{Kind: k, Times: 1}
 	if kinds[k].lasting {
 		f.For = g.length()
@@ -25,21 +25,21 @@ func (g *swarm) fault(k Kind, family Family) Fault {
 }
 
 // victims draws a few nodes as the targets.
-func (g *swarm) victims(f *Fault) { f.Who = [][]string{g.some()} }
+func (g *catalogue) victims(f *Fault) { f.Who = [][]string{g.some()} }
 
 // oneNode draws a single node as the target.
-func (g *swarm) oneNode(f *Fault) { f.Who = [][]string{{g.node().Name}} }
+func (g *catalogue) oneNode(f *Fault) { f.Who = [][]string{{g.node().Name}} }
 
 // drawFactor returns a function that draws victims and one of the factors.
-func drawFactor(factors ...int64) func(*swarm, *Fault) {
-	return func(g *swarm, f *Fault) {
+func drawFactor(factors ...int64) func(*catalogue, *Fault) {
+	return func(g *catalogue, f *Fault) {
 		g.victims(f)
 		f.Factor = pick(g.Rand, factors)
 	}
 }
 
 // repeat makes some faults come again and again: a crash loop, a flapping link.
-func (g *swarm) repeat(f *Fault) {
+func (g *catalogue) repeat(f *Fault) {
 	if !g.one(5) {
 		return
 	}
@@ -49,7 +49,7 @@ func (g *swarm) repeat(f *Fault) {
 }
 
 // node draws a node, more often the one that attracts faults.
-func (g *swarm) node() Place {
+func (g *catalogue) node() Place {
 	if g.prey.Name != "" && g.one(2) {
 		return g.prey
 	}
@@ -57,7 +57,7 @@ func (g *swarm) node() Place {
 }
 
 // some draws the victims of a process, disk or clock fault: mostly one node.
-func (g *swarm) some() []string {
+func (g *catalogue) some() []string {
 	n := g.node()
 	switch g.IntN(6) {
 	case 0:
@@ -69,7 +69,7 @@ func (g *swarm) some() []string {
 }
 
 // around draws a place of neighbours of a node: its zone, or its rack if it stands in one.
-func (g *swarm) around(n Place) string {
+func (g *catalogue) around(n Place) string {
 	zone := n.Region + "/" + n.Zone
 	if n.Rack != "" && g.one(2) { // no draw where there are no racks: they have the plans that they had
 		return "rack:" + zone + "/" + n.Rack
@@ -78,7 +78,7 @@ func (g *swarm) around(n Place) string {
 }
 
 // several draws n nodes, or as many as there are, in the topology's order.
-func (g *swarm) several(n int) []string {
+func (g *catalogue) several(n int) []string {
 	nodes := g.Model.Topology.Nodes
 	var chosen []int
 	for range n {
@@ -93,7 +93,7 @@ func (g *swarm) several(n int) []string {
 }
 
 // clients draws some clients, in the topology's order.
-func (g *swarm) clients() []string {
+func (g *catalogue) clients() []string {
 	all := g.Model.Topology.Clients
 	if g.one(8) {
 		return names(all)
@@ -112,7 +112,7 @@ func names(places []Place) []string {
 
 // with adds to nodes the clients near them, half of the time: a node cut off
 // alone is a node that nobody asks.
-func (g *swarm) with(nodes []Place) []string {
+func (g *catalogue) with(nodes []Place) []string {
 	all := names(nodes)
 	if g.one(2) {
 		return all
@@ -129,7 +129,7 @@ func (g *swarm) with(nodes []Place) []string {
 }
 
 // shuffled lists the nodes in a drawn order.
-func (g *swarm) shuffled() []Place {
+func (g *catalogue) shuffled() []Place {
 	nodes := slices.Clone(g.Model.Topology.Nodes)
 	g.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 	return nodes

@@ -38,6 +38,8 @@ type Excuses struct {
 
 // Excuses reckons what the plan excuses, given who decided about ranges. It is meant for a plan
 // that was made of what happened: what waits for a probe counts as in force all the time.
+//
+// Deprecated: it lets one range excuse all others. Use Plan.Health.
 func (p *Plan) Excuses(m Model, voters []Voters) Excuses {
 	m.Repair = 1 // a copy on a lost disk has a name that is nobody's: see Voters
 	var forces []force
@@ -89,16 +91,8 @@ func (p *Plan) Excuses(m Model, voters []Voters) Excuses {
 // lapse says why some range could not be served under these faults, "" if all could; then it
 // lists the clients that could not get at them.
 func (m Model) lapse(in []*force, groups []Voters) (why string, cut []string) {
-	if skew := m.skew(in); skew > m.MaxOffset {
-		return fmt.Sprintf("clocks were %v apart", skew.Round(time.Millisecond)), nil
-	}
-	for _, x := range in {
-		if kinds[x.Kind].asks {
-			return fmt.Sprintf("%s every %v", x.Kind, x.Every), nil
-		}
-		if x.stalls() {
-			return x.Kind.String(), nil
-		}
+	if why := m.excuseForAll(in); why != "" {
+		return why, nil
 	}
 	nodes := names(m.Topology.All())
 	out, _ := m.out(in)

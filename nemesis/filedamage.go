@@ -21,7 +21,7 @@ func init() {
 		doc: "the node crashes, one file that matches the pattern is flipped (one bit), truncated, emptied or removed, and the node restarts when the fault ends; " +
 			"the damage stays; not for the database; drawn only if [faults] has damage, or kinds names it",
 		validate: Fault.validateDamage,
-		draw:     (*swarm).fileDamage, onRequest: true,
+		draw:     (*catalogue).fileDamage, onRequest: true,
 		apply: (*Runner).damageFiles, cost: corruption,
 		evidence: eachEndpoint, supported: implements[FileDamager],
 	})
@@ -89,7 +89,7 @@ func (r *Runner) damageFiles(x *running, o *occurrence) {
 
 // fileDamage draws the files and the damage. Flips are the most frequent, since they are the
 // hardest to detect.
-func (g *swarm) fileDamage(f *Fault) {
+func (g *catalogue) fileDamage(f *Fault) {
 	f.Damage, f.Files = pick(g.Rand, append(fileDamages(), FileFlipped, FileFlipped)), "*"
 	if len(g.Damage) > 0 {
 		f.Files = pick(g.Rand, g.Damage)

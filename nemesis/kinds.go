@@ -45,13 +45,13 @@ type definition struct {
 	extraNodes func(Fault, Topology) int
 
 	// Drawing.
-	draw      func(*swarm, *Fault) // draws targets and parameters; required if weight > 0
-	aim       func(*swarm, *Fault) // replaces the draw of a single victim in a reaction
-	drawable  func(Model) bool     // reports whether the system has what draw needs
-	weight    int                  // relative frequency in its family; 0: only a special strategy draws it
-	onRequest bool                 // enabling its family is not enough to have it drawn
-	atProbes  bool                 // its family may draw it at a probe
-	clients   bool                 // the family Clients draws it too
+	draw      func(*catalogue, *Fault) // draws targets and parameters; required if weight > 0
+	aim       func(*catalogue, *Fault) // replaces the draw of a single victim in a reaction
+	drawable  func(Model) bool         // reports whether the system has what draw needs
+	weight    int                      // relative frequency in its family; 0: only a special strategy draws it
+	onRequest bool                     // enabling its family is not enough to have it drawn
+	atProbes  bool                     // its family may draw it at a probe
+	clients   bool                     // the family Clients draws it too
 
 	// Effect.
 	apply       applyFunc // required

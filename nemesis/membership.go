@@ -24,7 +24,7 @@ func init() {
 	define(AddNode, definition{
 		name: "add-node", family: Membership, operation: true, params: "stagger", spares: true, named: true, example: "n10,n11",
 		doc:  "spare nodes of the topology join the cluster",
-		draw: (*swarm).spareNode, drawable: func(m Model) bool { return len(m.Topology.Spares) > 0 }, weight: 1,
+		draw: (*catalogue).spareNode, drawable: func(m Model) bool { return len(m.Topology.Spares) > 0 }, weight: 1,
 		apply: (*Runner).addNodes, real: true,
 		evidence: eachEndpoint, feasible: happensOnce,
 		cost: &cost{forces: Model.afterJoining, changes: (*census).join},
@@ -32,7 +32,7 @@ func init() {
 	define(DrainNode, definition{
 		name: "drain", family: Membership, params: "stagger", lasting: true, nodes: true,
 		doc:  "nodes transfer their leases, shut down, and restart when the fault ends",
-		draw: (*swarm).drain, weight: 1,
+		draw: (*catalogue).drain, weight: 1,
 		apply: stopEach(Target.Drain), real: true,
 		evidence: eachEndpoint,
 		cost:     outage,
@@ -40,7 +40,7 @@ func init() {
 	define(Decommission, definition{
 		name: "decommission", family: Membership, operation: true, nodes: true, named: true,
 		doc:  "nodes move their replicas away and leave permanently",
-		draw: (*swarm).oneNode, weight: 1,
+		draw: (*catalogue).oneNode, weight: 1,
 		apply:    (*Runner).decommission,
 		evidence: eachEndpoint, feasible: happensOnce,
 		extraNodes: func(f Fault, topo Topology) int { return len(f.Targets(topo)) },
@@ -49,7 +49,7 @@ func init() {
 	define(ReplaceNode, definition{
 		name: "replace-node", family: Membership, lasting: true, nodes: true, named: true,
 		doc:  "nodes lose their disks, and are replaced when the fault ends",
-		draw: (*swarm).oneNode, weight: 1, atProbes: true,
+		draw: (*catalogue).oneNode, weight: 1, atProbes: true,
 		apply:    (*Runner).loseDisks,
 		evidence: eachEndpoint, destroys: true,
 		cost: &cost{forces: Model.untilRepaired, changes: (*census).loseDisks, disables: always[*force], takesAway: always[Fault], down: true},
@@ -57,7 +57,7 @@ func init() {
 	define(LoseDisk, definition{
 		name: "lose-disk", family: Membership, nodes: true, named: true,
 		doc:  "nodes lose power and their disks permanently",
-		draw: (*swarm).oneNode, weight: 1, atProbes: true,
+		draw: (*catalogue).oneNode, weight: 1, atProbes: true,
 		apply:    (*Runner).loseDisks,
 		evidence: eachEndpoint, feasible: happensOnce, destroys: true,
 		cost: &cost{forces: Model.afterLoss, changes: (*census).loseNodes, disables: always[*force], takesAway: always[Fault], down: true},
@@ -65,7 +65,7 @@ func init() {
 	define(NeedSnapshot, definition{
 		name: "snapshot", family: Membership, lasting: true, nodes: true,
 		doc:  "nodes are partitioned until the logs are truncated, so that they must catch up by snapshot",
-		draw: (*swarm).oneNode, weight: 1,
+		draw: (*catalogue).oneNode, weight: 1,
 		apply:    (*Runner).outrun,
 		evidence: eachEndpoint, feasible: needsRanges,
 		cost: &cost{disables: hasUnknownVictim, deadLinks: Model.deadByIsolation, down: true},
@@ -74,7 +74,7 @@ func init() {
 		name: "configure", family: Membership, params: "copies survive", example: "region:us-east",
 		doc:   "changes the default placement: lease preference and number of replicas, or the survival goal (zone or region)",
 		check: Fault.checkSurvivalGoal,
-		draw:  (*swarm).wish, drawable: func(m Model) bool { return len(m.Copies) > 0 }, weight: 1,
+		draw:  (*catalogue).wish, drawable: func(m Model) bool { return len(m.Copies) > 0 }, weight: 1,
 		apply:    (*Runner).configure,
 		evidence: asAWhole, feasible: Fault.checkPlacement,
 		cost: &cost{forces: Model.afterChange, changes: (*census).configure, down: true},
@@ -414,12 +414,12 @@ func (m Model) deadByIsolation(x force) []cut {
 	return []cut{{x.who, others}, {others, x.who}}
 }
 
-func (g *swarm) spareNode(f *Fault) {
+func (g *catalogue) spareNode(f *Fault) {
 	g.node() // unused, but without this draw every seed would get another plan
 	f.Who = [][]string{{pick(g.Rand, g.Model.Topology.Spares).Name}}
 }
 
-func (g *swarm) drain(f *Fault) {
+func (g *catalogue) drain(f *Fault) {
 	g.oneNode(f)
 	if g.one(3) {
 		g.rolling(f)
@@ -427,7 +427,7 @@ func (g *swarm) drain(f *Fault) {
 }
 
 // wish draws a lease preference, and usually also a number of replicas or a survival goal.
-func (g *swarm) wish(f *Fault) {
+func (g *catalogue) wish(f *Fault) {
 	g.node() // unused, as in spareNode
 	f.Who = [][]string{{"region:" + g.node().Region}}
 	switch g.IntN(4) {

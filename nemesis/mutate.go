@@ -25,7 +25,7 @@ type Mutator struct {
 // NewMutator returns a mutator that starts from plan, which it does not change. It never removes the
 // faults of b.Given.
 func NewMutator(b Bounds, plan *Plan) *Mutator {
-	x := &Mutator{swarm: &swarm{Bounds: b, plan: &Plan{Faults: slices.Clone(plan.Faults)}}}
+	x := &Mutator{swarm: &swarm{catalogue: catalogue{Bounds: b, plan: &Plan{Faults: slices.Clone(plan.Faults)}}}}
 	if b.Given != nil {
 		for _, f := range b.Given.Faults {
 			x.required = append(x.required, f.String())

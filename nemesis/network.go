@@ -20,7 +20,7 @@ func init() {
 		name: "partition", family: Network, maxGroups: many, params: "mode", lasting: true, shaped: true,
 		doc:     "groups cannot reach each other; instead of halves, the shape can be majority-ring, bridge, one-way, isolate or partial; messages are dropped, or with mode=hold arrive after healing",
 		example: "halves n1,n2|n3,c1",
-		draw:    (*swarm).recurringPartition, aim: (*swarm).aimPartition, weight: 3,
+		draw:    (*catalogue).recurringPartition, aim: (*catalogue).aimPartition, weight: 3,
 		apply: (*Runner).partition, real: true,
 		evidence: asAWhole, absolute: true, feasible: Fault.checkCuts,
 		cost: &cost{
@@ -33,7 +33,7 @@ func init() {
 		name: "degrade", family: Network, maxGroups: 2, params: "loss dup reorder corrupt delay jitter bandwidth", lasting: true,
 		doc:      "links between two groups, or between one and all others, degrade in one or more of these ways",
 		validate: Fault.validateDegrade,
-		draw:     (*swarm).degradation, aim: (*swarm).degradation, weight: 2,
+		draw:     (*catalogue).degradation, aim: (*catalogue).degradation, weight: 2,
 		apply: (*Runner).degrade, real: true,
 		evidence: asAWhole,
 		cost: &cost{
@@ -45,7 +45,7 @@ func init() {
 	define(Reset, definition{
 		name: "reset", family: Network, maxGroups: 2,
 		doc:  "connections between two groups, or between one and all others, are reset",
-		draw: (*swarm).resets, weight: 1,
+		draw: (*catalogue).resets, weight: 1,
 		apply: (*Runner).reset, real: true,
 		evidence: asAWhole,
 		cost:     &cost{forces: Model.resets, deadLinks: Model.deadByResets},
@@ -166,7 +166,7 @@ func (f Fault) cuts(topo Topology) []cut {
 }
 
 // partition draws a shape and its groups.
-func (g *swarm) partition(f *Fault) {
+func (g *catalogue) partition(f *Fault) {
 	if g.one(4) {
 		f.Mode = Hold
 	}
@@ -205,18 +205,18 @@ func (g *swarm) partition(f *Fault) {
 	}
 }
 
-func (g *swarm) recurringPartition(f *Fault) {
+func (g *catalogue) recurringPartition(f *Fault) {
 	g.partition(f)
 	g.repeat(f)
 }
 
-func (g *swarm) aimPartition(f *Fault) {
+func (g *catalogue) aimPartition(f *Fault) {
 	g.partitionByRole(f)
 	f.Mode = pick(g.Rand, []CutMode{Drop, Hold})
 }
 
 // links draws the links that a fault affects.
-func (g *swarm) links(f *Fault) {
+func (g *catalogue) links(f *Fault) {
 	a, b := g.node(), g.node()
 	switch g.IntN(4) {
 	case 0:
@@ -233,14 +233,14 @@ func (g *swarm) links(f *Fault) {
 	}
 }
 
-func (g *swarm) resets(f *Fault) {
+func (g *catalogue) resets(f *Fault) {
 	g.links(f)
 	if g.one(2) {
 		f.Times, f.Every = 2+g.IntN(20), g.between(50*time.Millisecond, time.Second)
 	}
 }
 
-func (g *swarm) degradation(f *Fault) {
+func (g *catalogue) degradation(f *Fault) {
 	g.links(f)
 	rates := []int64{1_000, 10_000, 50_000, 200_000, 500_000}
 	for _, what := range subset(g.Rand, []int{0, 1, 2, 3, 4, 5}, 5) {
@@ -265,7 +265,7 @@ func (g *swarm) degradation(f *Fault) {
 }
 
 // partitionByRole draws a partition of any shape around one or two roles.
-func (g *swarm) partitionByRole(f *Fault) {
+func (g *catalogue) partitionByRole(f *Fault) {
 	first, second, others := g.role(), g.role(), []string{roleSelector + othersRole}
 	if second == first || g.one(2) {
 		second = g.node().Name

@@ -19,7 +19,7 @@ func init() {
 	define(Crash, definition{
 		name: "crash", family: Process, params: "stagger", lasting: true,
 		doc:  "processes crash, keeping their unsynced writes, and restart when the fault ends",
-		draw: (*swarm).recurringOutage, weight: 2, atProbes: true, clients: true,
+		draw: (*catalogue).recurringOutage, weight: 2, atProbes: true, clients: true,
 		apply: stopEach(Target.Crash), real: true,
 		evidence: eachEndpoint,
 		cost:     outage,
@@ -27,7 +27,7 @@ func init() {
 	define(CleanStop, definition{
 		name: "stop", family: Process, params: "stagger", lasting: true,
 		doc:  "processes shut down cleanly, without transferring leases",
-		draw: (*swarm).cleanStop, weight: 1,
+		draw: (*catalogue).cleanStop, weight: 1,
 		apply: stopEach(Target.Stop), real: true,
 		evidence: eachEndpoint,
 		cost:     outage,
@@ -35,7 +35,7 @@ func init() {
 	define(Pause, definition{
 		name: "pause", family: Process, lasting: true,
 		doc:  "processes freeze while their clocks keep running",
-		draw: (*swarm).recurringOutage, weight: 1, atProbes: true, clients: true,
+		draw: (*catalogue).recurringOutage, weight: 1, atProbes: true, clients: true,
 		apply: (*Runner).pause, real: true,
 		evidence: eachEndpoint,
 		cost:     unresponsive,
@@ -51,7 +51,7 @@ func init() {
 	define(PowerLoss, definition{
 		name: "power-loss", family: Power, params: "stagger", lasting: true, nodes: true,
 		doc:  "machines lose power at the same instant, and with it some of their unsynced writes",
-		draw: (*swarm).powerLoss, weight: 1, atProbes: true,
+		draw: (*catalogue).powerLoss, weight: 1, atProbes: true,
 		apply:    (*Runner).cutPower,
 		evidence: eachEndpoint,
 		cost:     outage,
@@ -212,19 +212,19 @@ func (r *Runner) slow(x *running, o *occurrence) {
 	}
 }
 
-func (g *swarm) recurringOutage(f *Fault) {
+func (g *catalogue) recurringOutage(f *Fault) {
 	g.victims(f)
 	g.repeat(f)
 }
 
-func (g *swarm) cleanStop(f *Fault) {
+func (g *catalogue) cleanStop(f *Fault) {
 	g.victims(f)
 	if g.one(3) {
 		g.rolling(f)
 	}
 }
 
-func (g *swarm) powerLoss(f *Fault) {
+func (g *catalogue) powerLoss(f *Fault) {
 	f.Who = [][]string{g.blackout()}
 	if len(f.Who[0]) > 1 && g.one(3) {
 		f.Stagger = g.between(time.Millisecond, 2*time.Second)
@@ -233,7 +233,7 @@ func (g *swarm) powerLoss(f *Fault) {
 
 // rolling makes of a stop a rolling restart: of all nodes, or of one region's. Some
 // leave a node no time to recover before the next one goes.
-func (g *swarm) rolling(f *Fault) {
+func (g *catalogue) rolling(f *Fault) {
 	f.Who = [][]string{{"all"}}
 	if g.one(3) {
 		f.Who = [][]string{{"region:" + g.node().Region}}
@@ -243,7 +243,7 @@ func (g *swarm) rolling(f *Fault) {
 }
 
 // blackout draws who loses power together.
-func (g *swarm) blackout() []string {
+func (g *catalogue) blackout() []string {
 	n := g.node()
 	switch g.IntN(8) {
 	case 0:

@@ -25,49 +25,49 @@ func init() {
 	define(LeaseTransfer, definition{
 		name: "lease-transfer", family: Ranges, params: "to", asks: true,
 		doc:  "leases are transferred to the named node, or to the next in turn",
-		draw: (*swarm).ranges, drawable: hasRanges, weight: 2, atProbes: true,
+		draw: (*catalogue).ranges, drawable: hasRanges, weight: 2, atProbes: true,
 		apply: askRanges(MoveLease), cost: &cost{forces: Model.restless, hinders: alwaysHinders},
 		evidence: eachSelector, feasible: Fault.checkRequest,
 	})
 	define(LeaderTransfer, definition{
 		name: "leader-transfer", family: Ranges, operation: true, params: "to", asks: true,
 		doc:  "Raft leadership is transferred to another node, once it has caught up",
-		draw: (*swarm).ranges, drawable: hasRanges, weight: 2, atProbes: true,
+		draw: (*catalogue).ranges, drawable: hasRanges, weight: 2, atProbes: true,
 		apply: askRanges(MoveLeader), cost: leaderChange,
 		evidence: eachSelector, feasible: Fault.checkRequest,
 	})
 	define(ForcedElection, definition{
 		name: "campaign", family: Ranges, params: "to", asks: true,
 		doc:  "another node starts an election at once, and may lose it",
-		draw: (*swarm).ranges, drawable: hasRanges, weight: 1, atProbes: true,
+		draw: (*catalogue).ranges, drawable: hasRanges, weight: 1, atProbes: true,
 		apply: askRanges(Campaign), cost: leaderChange,
 		evidence: eachSelector, feasible: Fault.checkRequest,
 	})
 	define(TruncateLog, definition{
 		name: "truncate-log", family: Ranges, asks: true,
 		doc:  "Raft logs are truncated, even if followers lag",
-		draw: (*swarm).ranges, drawable: hasRanges, weight: 1,
+		draw: (*catalogue).ranges, drawable: hasRanges, weight: 1,
 		apply: askRanges(CutLog), cost: &cost{forces: func(Model, force) []force { return nil }},
 		evidence: eachSelector, feasible: Fault.checkRequest,
 	})
 	define(SplitRange, definition{
 		name: "split", family: Ranges, asks: true,
 		doc:  "ranges are split in the middle",
-		draw: (*swarm).ranges, drawable: hasRanges, weight: 1,
+		draw: (*catalogue).ranges, drawable: hasRanges, weight: 1,
 		apply: askRanges(Divide), cost: rangeChange,
 		evidence: eachSelector, feasible: Fault.checkRequest,
 	})
 	define(MergeRanges, definition{
 		name: "merge", family: Membership, asks: true,
 		doc:  "ranges are merged with their right neighbours",
-		draw: (*swarm).ranges, drawable: hasRanges, weight: 1,
+		draw: (*catalogue).ranges, drawable: hasRanges, weight: 1,
 		apply: askRanges(Unite), cost: rangeChange,
 		evidence: eachSelector, feasible: Fault.checkRequest,
 	})
 	define(MoveReplica, definition{
 		name: "move-replica", family: Membership, params: "to", asks: true,
 		doc:  "one replica of each range moves to the named node, or else to the next node that has none",
-		draw: (*swarm).ranges, drawable: hasRanges, weight: 1, atProbes: true,
+		draw: (*catalogue).ranges, drawable: hasRanges, weight: 1, atProbes: true,
 		apply: askRanges(MoveCopy), cost: rangeChange,
 		evidence: eachSelector, feasible: Fault.checkRequest,
 		extraNodes: func(Fault, Topology) int { return 1 },
@@ -75,7 +75,7 @@ func init() {
 	define(ScatterRange, definition{
 		name: "scatter", family: Membership, asks: true,
 		doc:  "all replicas of a range but one move to other nodes, and the lease with them",
-		draw: (*swarm).ranges, drawable: hasRanges, weight: 1,
+		draw: (*catalogue).ranges, drawable: hasRanges, weight: 1,
 		apply: askRanges(Scatter), cost: rangeChange,
 		evidence: eachSelector, feasible: Fault.checkRequest,
 	})
@@ -185,7 +185,7 @@ func askRanges(kind RangeKind) applyFunc {
 
 // ranges draws which ranges are asked for something, how often, and in whose favour:
 // one request, or a storm that lasts as long as other faults do.
-func (g *swarm) ranges(f *Fault) {
+func (g *catalogue) ranges(f *Fault) {
 	n := g.Model.Topology.Ranges
 	switch g.IntN(6) {
 	case 0, 1:

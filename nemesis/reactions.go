@@ -50,7 +50,7 @@ func (g *swarm) reactAt(at Trigger) {
 	}
 	f := Fault{At: at, Kind: pick(g.Rand, all), Who: [][]string{{Any}}}
 	if aim := kinds[f.Kind].aim; aim != nil {
-		aim(g, &f)
+		aim(&g.catalogue, &f)
 	} else if !f.Kind.holdsTask() {
 		f.Who = [][]string{{pick(g.Rand, []string{Any, g.role(), g.role(), g.node().Name})}}
 	}

@@ -51,7 +51,7 @@ func (op Operation) on(node string, at Trigger) Fault {
 }
 
 // membersAt returns the nodes that are members at a time if the plan's changes succeed at once.
-func (g *swarm) membersAt(at time.Duration) []Place {
+func (g *catalogue) membersAt(at time.Duration) []Place {
 	topo := g.Model.Topology
 	absent := names(topo.Spares)
 	for _, f := range g.plan.inOrder() {
@@ -68,7 +68,7 @@ func (g *swarm) membersAt(at time.Duration) []Place {
 
 // amongMembers moves a fault that was drawn for the founders to the members at its time. Faults that
 // are close in time get the same substitutes, so that a pattern of several keeps its victim.
-func (g *swarm) amongMembers(f Fault) Fault {
+func (g *catalogue) amongMembers(f Fault) Fault {
 	topo := g.Model.Topology
 	if !topo.declares(AddNode) || kinds[f.Kind].named {
 		return f

@@ -19,7 +19,7 @@ func init() {
 		doc: "halfway through, the node crashes, and restarts with files that are removed, emptied, truncated, older (from the fault's start) or foreign (another node's); " +
 			"file is a part of their names, or all (default: one at random); the disk is replaced as after bit-rot; drawn only if kinds names it",
 		validate: Fault.validateDamage,
-		draw:     (*swarm).storeDamage, onRequest: true,
+		draw:     (*catalogue).storeDamage, onRequest: true,
 		apply: (*Runner).damageStores, cost: corruption,
 		evidence: eachEndpoint, supported: implements[StoreDamager],
 	})
@@ -113,7 +113,7 @@ func (r *Runner) damageStores(x *running, o *occurrence) {
 	}
 }
 
-func (g *swarm) storeDamage(f *Fault) {
+func (g *catalogue) storeDamage(f *Fault) {
 	f.Damage = pick(g.Rand, Damages())
 	if g.one(3) {
 		f.File = AllFiles
