@@ -55,6 +55,8 @@ type Wait struct {
 // that against its bound. A loss that comes before the bound of another is over begins it
 // anew: who took over may be gone. Nothing is judged while the system has an excuse, nor when
 // something else went wrong at the time: then what is measured is no price of the loss.
+//
+// Deprecated: runs judge each range at each gateway. Use the Recoveries of their results.
 func Recoveries(d *Demand, x Excuses, losses []Loss, others []Window) []Recovered {
 	var all []Recovered
 	for _, l := range losses {
@@ -125,6 +127,8 @@ func until(at, bound int64, losses []Loss) int64 {
 }
 
 // Recovery sums up what losses cost, and fails if any cost more than its bound.
+//
+// Deprecated: use the verdict "recovery" of a run.
 func Recovery(rs []Recovered) Verdict {
 	v := Verdict{Check: "recovery", Valid: OK}
 	if len(rs) == 0 {

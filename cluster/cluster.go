@@ -72,7 +72,8 @@ type Cluster struct {
 	// Swarm has the choices of the rounds of LayerTest and AdversaryTest.
 	Swarm swarm.Choices
 
-	boundaries *forced.Boundaries
+	boundaries   *forced.Boundaries
+	observeBatch BatchObserver // may be nil
 
 	sim     *sim.Sim
 	cfg     Config

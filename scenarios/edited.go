@@ -34,6 +34,9 @@ func (s *Scenario) completeEdits() *Scenario {
 			c.Topology.Regions[i].Zones = []string{"a"}
 		}
 	}
+	if s.Duration < s.loaded.duration || s.Faults.To < s.loaded.to {
+		c.Vary.Window = false // the caller wants a short run
+	}
 	if c.Faults.To != s.loaded.to { // as in a file that sets it, the window stays
 		return FromSpec(c)
 	}

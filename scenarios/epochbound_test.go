@@ -90,27 +90,3 @@ knobs = {perturb = false, set = {"txn.expiration" = %q}}`, test.workload, test.e
 		}
 	}
 }
-
-// The only client of sql-frontend changes the schema, so it waits for the descriptor lease of a crashed node.
-func TestRecoveryOfSchemaChangesAllowsForTheirLease(t *testing.T) {
-	bound := func(descriptorLease string) time.Duration {
-		s, err := Parse(`
-name = "changes"
-duration = "40s"
-workload = {name = "frontend"}
-knobs.set = {"lease.duration" = "3s", "lease.epoch" = 0, "sql.lease" = "` + descriptorLease + `"}
-topology = {ranges = 1, region = [{name = "us-east", zones = ["a", "b", "c"], nodes = 1, clients = 1}]}
-`)
-		if err != nil {
-			t.Fatal(err)
-		}
-		r, err := s.Resolve(1, server.Knobs(), server.Probes())
-		if err != nil {
-			t.Fatal(err)
-		}
-		return r.Recovery.Node
-	}
-	if short, long := bound("6s"), bound("8s"); long-short != 2*time.Second {
-		t.Errorf("got the bounds %v and %v for leases of 6 s and 8 s", short, long)
-	}
-}

@@ -161,7 +161,7 @@ func TestResetsExcuseOnlyTheTransactionsThatTheyEnd(t *testing.T) {
 				Outcome: history.Fail, Actions: []history.Action{{F: history.Read, Key: "k"}},
 			})
 		}
-		verdicts := x.topologyVerdicts(r)
+		verdicts := x.availabilityVerdicts(r)
 		if got := verdicts[slices.IndexFunc(verdicts, func(v checker.Verdict) bool { return v.Check == "unserved" })]; got.Valid != test.want {
 			t.Errorf("%s: %v: %s", test.name, got.Valid, got.Summary)
 		}

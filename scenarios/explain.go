@@ -22,7 +22,6 @@ func (r *Result) Leads(ops []int) ([]Lead, error) { return r.Outcome().Leads(ops
 // which they began to, and describes that event in the first of the details.
 func (r reporter) Explain(o *harness.Outcome) error {
 	origin, err := r.origin(o)
-	late := slices.IndexFunc(r.Recoveries, func(l checker.Recovered) bool { return l.Late })
 	for i := range o.Verdicts {
 		switch v := &o.Verdicts[i]; {
 		case v.Valid != checker.Violation:
@@ -31,8 +30,6 @@ func (r reporter) Explain(o *harness.Outcome) error {
 			v.Details = slices.Insert(v.Details, 0, fmt.Sprintf("%s event %d: %s", origin.At, origin.Event, origin.Text))
 		case origin != nil && v.Check == "deaths" && strings.Contains(v.Summary, store.Differ):
 			v.Event = origin.Event
-		case v.Check == "recovery" && late >= 0:
-			v.Since = r.Recoveries[late].At
 		}
 	}
 	return err

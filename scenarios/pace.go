@@ -28,6 +28,8 @@ type Pace struct {
 	// is set and Bursts is empty, each seed draws the times.
 	Bursts    []Duration `toml:"bursts,omitempty" effect:"draw"`
 	BurstSize int        `toml:"burst-size,omitzero" effect:"draw"`
+	// Lull is the start and the end of a time in which clients pause for longer, or empty.
+	Lull []Duration `toml:"lull,omitempty" effect:"event"`
 	// StopEarly stops the clients before the scenario's duration once recovery is proven.
 	StopEarly bool `toml:"stop-early,omitempty" effect:"event"`
 }
@@ -58,13 +60,13 @@ func (c *section) Vary(rng *rand.Rand) {
 func (c *section) pace() (p Pace) {
 	if c.Pace != nil {
 		p = *c.Pace
-		p.Bursts = nilIfEmpty(p.Bursts)
+		p.Bursts, p.Lull = nilIfEmpty(p.Bursts), nilIfEmpty(p.Lull)
 	}
 	return p
 }
 
 func (p Pace) orNil() *Pace {
-	if len(p.Bursts) == 0 && p.BurstSize == 0 && !p.StopEarly {
+	if len(p.Bursts)+len(p.Lull) == 0 && p.BurstSize == 0 && !p.StopEarly {
 		return nil
 	}
 	return &p
@@ -76,6 +78,8 @@ func (s *Scenario) validatePace() (toml.Key, error) {
 		return toml.Key{"pace", "burst-size"}, fmt.Errorf("burst-size = %d: use 1 to %d requests of each client", p.BurstSize, maxBurstSize)
 	case !slices.IsSorted(p.Bursts) || len(p.Bursts) > 0 && p.Bursts[0] < 0:
 		return toml.Key{"pace", "bursts"}, errors.New("the times of the bursts must ascend from 0s")
+	case len(p.Lull) > 0 && (len(p.Lull) != 2 || p.Lull[0] < 0 || p.Lull[0] >= p.Lull[1]):
+		return toml.Key{"pace", "lull"}, errors.New(`lull needs a start and a later end, such as ["40s", "2m"]`)
 	case p.BurstSize > 0:
 		return toml.Key{"pace", "burst-size"}, s.Workload.allowsBursts()
 	case s.Vary.Pace:
@@ -95,8 +99,8 @@ func (w Workload) allowsBursts() error {
 	return nil
 }
 
-// drawBursts returns times throughout the fault window, and just before the start and the end of
-// each fault, so that requests are in flight when it strikes.
+// drawBursts returns times throughout the fault window except for a lull, and just before the start
+// and the end of each fault, so that requests are in flight when it strikes.
 func (r *Resolved) drawBursts(rng *rand.Rand) []Duration {
 	var at []Duration
 	add := func(t time.Duration) {
@@ -109,7 +113,9 @@ func (r *Resolved) drawBursts(rng *rand.Rand) []Duration {
 		end = r.Duration
 	}
 	for t := time.Duration(r.Scenario.Faults.From); t < end; t += time.Duration(rng.Int64N(int64(2 * meanBurstGap))) {
-		add(t)
+		if lull := r.Scenario.Pace.Lull; len(lull) == 0 || Duration(t) < lull[0] || Duration(t) >= lull[1] {
+			add(t)
+		}
 	}
 	lead := func() time.Duration { return time.Duration(rng.Int64N(int64(2*time.Millisecond) << rng.IntN(6))) }
 	for _, f := range r.Plan.Faults {
@@ -126,9 +132,12 @@ func (r *Resolved) drawBursts(rng *rand.Rand) []Duration {
 	return at
 }
 
-// bursts returns the bursts in the form that workloads take.
+// bursts returns the bursts and the lull in the form that workloads take.
 func (p Pace) bursts() driver.Bursts {
 	b := driver.Bursts{Size: p.BurstSize}
+	if len(p.Lull) > 0 {
+		b.LullFrom, b.LullTo = time.Duration(p.Lull[0]), time.Duration(p.Lull[1])
+	}
 	for _, t := range p.Bursts {
 		b.At = append(b.At, time.Duration(t))
 	}

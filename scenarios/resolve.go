@@ -47,7 +47,7 @@ type Resolved struct {
 	// Placement is the scenario's bound for copies to be where they belong, widened
 	// likewise. 0: copies stay where they are.
 	Placement time.Duration
-	// Recovery bounds what the loss of a node, or of more, may cost.
+	// Recovery bounds how long a range may take to serve again after the loss of nodes.
 	Recovery Recovery
 	// DeadlockBound is for how long transactions may wait for each other.
 	DeadlockBound time.Duration
@@ -138,19 +138,36 @@ func (s *Scenario) resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 		Duration: c.Duration, Healed: c.Healed, Settle: c.Settle, Liveness: c.Liveness, Placement: time.Duration(s.Checks.Placement),
 	}
 	r.slowness(knobs)
+	r.Recovery = r.failoverTimers(knobs).recovery()
 	limit := r.offsetLimit(knobs)
 	warnOfLimitedSpread(c.Scenario, limit)
-	s.Warnings = c.Scenario.Warnings
 	c.DrawOffsets(limit)
 	r.Offsets = c.Offsets
-	m := r.Model()
-	c.DrawPlan(r.bounds(m, probes))
-	r.Plan, r.Budget = c.Plan, c.Plan.Budget(m)
+	r.drawPlan(c, probes)
 	r.allowForEpochs(knobs)
 	if s.Pace.BurstSize > 0 && len(s.Pace.Bursts) == 0 {
 		s.Pace.Bursts = r.drawBursts(c.Stream("bursts"))
 	}
 	return r, nil
+}
+
+// drawPlan draws the faults. If their shape extends the window, clients slow down for the added time,
+// so that the run has about as many requests as the scenario describes.
+func (r *Resolved) drawPlan(c *spec.Resolved, probes []env.Probe) {
+	s, b := r.Scenario, r.bounds(r.Model(), probes)
+	b.Failover = r.Recovery.Node
+	c.DrawPlan(b)
+	if added := c.Healed - r.Healed; added > 0 {
+		from := s.Faults.To
+		if c.Shape == nemesis.OneAtATime { // it has fewer outages than a storm, and so more requests
+			from = (s.Faults.From + s.Faults.To) / 2
+		}
+		s.Pace.Lull = []Duration{from, c.Scenario.Faults.To}
+		s.Faults.To, s.Duration = c.Scenario.Faults.To, c.Scenario.Duration
+		r.Healed, r.Duration = c.Healed, r.Duration+added
+	}
+	s.Warnings = c.Scenario.Warnings
+	r.Plan, r.Budget = c.Plan, c.Plan.Budget(r.Model())
 }
 
 // offsetLimit returns how far apart clocks may start. If nodes exit when their clock is too far
@@ -277,13 +294,12 @@ func (r *Resolved) slowness(knobs []*env.Knob) {
 	// sent again: a few rounds of both, and the time to find the lease.
 	r.DeadlockBound = r.Lease + r.Election +
 		4*time.Duration(r.inForce(knobs, "lock.push.deadlock", int64(100*time.Millisecond))+r.inForce(knobs, "txnwait.query", int64(time.Second)))
-	r.extendBounds(knobs, more)
+	r.extendBounds(more)
 }
 
-// extendBounds adds to all bounds on recovery, and lengthens the run accordingly.
-func (r *Resolved) extendBounds(knobs []*env.Knob, more time.Duration) {
+// extendBounds adds to the bounds after healing, and lengthens the run accordingly.
+func (r *Resolved) extendBounds(more time.Duration) {
 	r.Liveness += more
-	r.Recovery = r.recovery(knobs)
 	r.Settle += more
 	if r.Placement > 0 {
 		r.Placement += more

@@ -220,17 +220,20 @@ func (x *run) judge(r *Result) []checker.Verdict {
 	if len(x.invariants()) > 0 {
 		all = append(all, x.always(r))
 	}
-	all = append(all, x.topologyVerdicts(r)...)
+	if x.survey != nil && x.Placement > 0 {
+		all = append(all, x.survey.Placement(x.Placement))
+	}
+	all = append(all, x.availabilityVerdicts(r)...)
 	if x.programs != nil {
 		idle := len(r.History.Ops) == 0
 		if all = append(all, x.judgePrograms(r)); idle {
-			return all
+			return append(all, x.livenessOfRanges()...)
 		}
 	}
 	if len(x.workload.Universe()) == 0 && len(r.History.Ops) == 0 {
-		return all // clients that did nothing waited for nothing
+		return append(all, x.livenessOfRanges()...) // clients that did nothing waited for nothing
 	}
-	all = append(all, x.liveness(r.History))
+	all = append(all, x.outages.AddLate(x.liveness(r.History)))
 	x.judgeTimeouts(r, all)
 	return all
 }

@@ -68,28 +68,9 @@ func TestLeaseStormIsNoExcuse(t *testing.T) {
 	}
 }
 
-// Each node that a fault takes away in turn is a loss of its own, and the bounds follow from
-// the durations in force.
-func TestEachNodeIsALoss(t *testing.T) {
-	x, r := happened(t, "rolling-restart", nil)
-	losses, others := x.losses(r)
-	if len(losses) != 8 || len(others) != 0 {
-		t.Fatalf("%+v, %v", losses, others)
-	}
-	for i, at := range []int64{6, 11, 16, 21, 30, 35, 40, 45} {
-		what, bound := "drained node", x.Recovery.Drained
-		if i >= 4 { // stopped, with nothing handed over
-			what, bound = "node", x.Recovery.Node
-		}
-		if l := losses[i]; l.At != at*1e9 || l.What != what || l.Bound != int64(bound) {
-			t.Errorf("%+v", l)
-		}
-	}
-	x, r = happened(t, "region-failure", nil)
-	usual, _ := x.losses(r)
-	x, r = happened(t, "region-failure", map[string]int64{"lease.duration": int64(16 * time.Second)})
-	long, _ := x.losses(r)
-	if len(usual) != 2 || usual[0].What != "region" || long[0].Bound-usual[0].Bound < int64(10*time.Second) {
-		t.Errorf("%+v, with long leases %+v", usual, long)
-	}
+// excuses returns the periods in which the clients of a run need not be served.
+func (x *run) excuses(r *Result) checker.Excuses {
+	r.History = &history.History{}
+	model, _ := x.availabilityModel(r)
+	return x.clientExcuses(r, model)
 }

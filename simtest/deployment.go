@@ -76,7 +76,7 @@ func (s *System) prepare(setup *harness.Setup) (err error) {
 
 // livenessChecks returns the names of the checks that are about progress.
 func livenessChecks() []string {
-	return []string{"liveness", "watch-delivery", "lease-expiry", catchUpCheck, operationsCheck}
+	return []string{"liveness", "unserved", "recovery", "watch-delivery", "lease-expiry", catchUpCheck, operationsCheck}
 }
 
 // resolve makes the draws of a seed.
@@ -104,6 +104,7 @@ func (s *System) bounds(sc *spec.Scenario) nemesis.Bounds {
 	return nemesis.Bounds{
 		Model: m, Lease: 3 * timeout, Election: timeout, Probes: s.Probes, Hooks: s.Monitor == nil, Guests: guests, RaceEvents: s.raceEvents(),
 		Replicated: hasPeers && (guests || s.Operator != nil), Damage: own.Damage,
+		Failover: time.Duration(spec.SectionOf[*section](sc).Checks.Failover),
 	}
 }
 
@@ -126,6 +127,7 @@ type deployment struct {
 	monitor Monitor            // nil: the system has none
 
 	operator   *operatorProcess // nil: the system has none
+	calmFrom   time.Duration    // when the faults had healed, and the operator's requests had drained
 	quietEnd   sim.Time         // of the wait for the replicas, if the clients stop at healing
 	clientsEnd sim.Time         // of the clients' final operations
 
@@ -202,16 +204,23 @@ func (d *deployment) Target() nemesis.Target {
 // Start implements harness.Deployment.
 func (d *deployment) Start() { d.world.Boot() }
 
-// Work implements harness.Driver.
+// Work implements harness.Driver. The time for recovery starts when the operator's requests have drained.
 func (d *deployment) Work() {
-	switch end := sim.Time(d.run.Duration); {
-	case d.system.stopsAtHealing(d.run.Resolved):
-		d.run.Advance(sim.Time(d.run.Healed))
-	case d.system.Finished == nil:
-		d.run.Advance(end)
-	default:
-		d.run.While(end, func() bool { return !d.system.Finished(d.world) })
+	if d.system.Finished != nil {
+		d.run.While(sim.Time(d.run.Duration), func() bool { return !d.system.Finished(d.world) })
+		return
 	}
+	d.calmFrom = d.run.Healed
+	if p := d.operator; p != nil {
+		d.run.Advance(sim.Time(d.run.Healed))
+		d.run.While(sim.Time(d.run.Duration), p.backlog.isWaiting)
+		d.calmFrom = p.backlog.drainedAt(d.run.Healed)
+	}
+	end := d.calmFrom
+	if !d.system.stopsAtHealing(d.run.Resolved) {
+		end += d.run.Duration - d.run.Healed
+	}
+	d.run.Advance(max(sim.Time(end), d.run.Sim.Now()))
 }
 
 // Drive implements harness.Driver.
@@ -275,7 +284,8 @@ func (d *deployment) judgeHistory(o *harness.Outcome) []checker.Verdict {
 	if own := spec.SectionOf[*section](o.Scenario); own != nil {
 		plant.RequireReadBack(verdicts, own.minReadBack(), "min-read-back in [checks]")
 	}
-	return append(verdicts, d.checkLiveness(o), checkActivity(h))
+	verdicts = append(verdicts, d.checkAvailability(o)...)
+	return append(verdicts, checkActivity(h))
 }
 
 // testsCheck reports whether a run calls the system's Check with corrupted histories. That triples

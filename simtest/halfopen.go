@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"errors"
+	"fmt"
 	"time"
 
 	"simulacrum/sim/env"
@@ -30,6 +31,8 @@ func (r *replicaCheck) retryAfterKeepAlives(t env.Task, check func() error, lag 
 		withinBound := lastEnded != 0 && now <= min(lastEnded, deadline).Add(run.Liveness)
 		if !isLag(err) && withinBound {
 			r.warnings = append(r.warnings, keepAliveWarning)
+			r.excused = fmt.Sprintf("; a lag until %.1f s after healing is excused, because a keep-alive had to end a half-open connection (%v)",
+				(time.Duration(now) - run.Healed).Seconds(), lag)
 			return err
 		}
 		mayRecover := withinBound || pending && now < deadline

@@ -53,6 +53,9 @@ func TestCatchUpAwaitsKeepAlives(t *testing.T) {
 			if warned := strings.Contains(fmt.Sprint(r), keepAliveWarning); warned != (c.exit == run.ExitOK) {
 				t.Errorf("warned of keep-alives: %t", warned)
 			}
+			if c.exit == run.ExitOK {
+				expectVerdict(t, s, c.exit, "a lag until 25.")
+			}
 		})
 	}
 }

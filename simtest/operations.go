@@ -30,6 +30,7 @@ type operatorProcess struct {
 	client    *Client       // nil until its machine has started
 	replicas  *replicaCheck // nil without Replicas
 	transfers *transferCheck
+	backlog   backlog
 
 	requests  env.Queue[nemesis.OperationRequest]
 	changes   []*memberChange     // in progress
@@ -208,7 +209,7 @@ func (p *operatorProcess) attempt(t env.Task, op *Operation, node string) error 
 		err = fmt.Errorf("no member matched via = %q", op.Via)
 	default:
 		p.logf("%s %s: asking %s", op.Name, node, via)
-		err = op.Do(t, p.client, node, via)
+		err = p.send(t, op, node, via)
 	}
 	if err != nil {
 		p.logf("%s %s: failed: %v", op.Name, node, err)
@@ -217,6 +218,19 @@ func (p *operatorProcess) attempt(t env.Task, op *Operation, node string) error 
 	p.logf("%s %s: done", op.Name, node)
 	p.succeeded[op.Name] = append(p.succeeded[op.Name], node)
 	return nil
+}
+
+// send makes a request, and notes it in the backlog if a fault has asked for it. Changes of the members
+// are left out, since they are retried for as long as the system is unavailable.
+func (p *operatorProcess) send(t env.Task, op *Operation, node, via string) error {
+	now := time.Duration(p.run.Sim.Now())
+	if op.declaration().Kind() != nemesis.Operate || now > p.run.Healed {
+		return op.Do(t, p.client, node, via)
+	}
+	q := p.backlog.begin(op.Name, via, now)
+	err := op.Do(t, p.client, node, via)
+	q.To, q.succeeded = time.Duration(p.run.Sim.Now()), err == nil
+	return err
 }
 
 // recipient returns the member that gets the request about a node, or "".

@@ -1,6 +1,7 @@
 package simtest
 
 import (
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -48,17 +49,32 @@ func (d *deployment) Finish(sim.Time) {
 	d.operator.runFinal(d.operator.finish)
 }
 
-// checkLiveness judges the progress of the clients. It omits the operator's final phases, in which
-// no client waits, and reads go to members that may refuse them.
-func (d *deployment) checkLiveness(o *harness.Outcome) checker.Verdict {
-	h, end := *o.History, int64(o.End)
-	if d.operator != nil {
-		end = int64(d.clientsEnd)
-		if i := slices.IndexFunc(h.Ops, func(op history.Op) bool { return op.Call >= end }); i >= 0 {
-			h.Ops = h.Ops[:i]
-		}
+// clientHistory returns the history without the operator's final phases, in which no client waits, and
+// reads go to members that may refuse them.
+func (d *deployment) clientHistory(o *harness.Outcome) *history.History {
+	h := *o.History
+	if i := slices.IndexFunc(h.Ops, func(op history.Op) bool { return op.Call >= int64(d.clientsEnd) }); i >= 0 && d.operator != nil {
+		h.Ops = h.Ops[:i]
 	}
-	return checker.LivenessByKind(&h, max(int64(o.Healed), int64(d.quietEnd)), int64(o.Liveness), end)
+	return &h
+}
+
+// recoveryStart returns the time from which the liveness bound counts.
+func (d *deployment) recoveryStart() int64 {
+	return max(int64(d.run.Healed), int64(d.calmFrom), int64(d.quietEnd))
+}
+
+// checkLiveness judges the progress of the clients after healing.
+func (d *deployment) checkLiveness(o *harness.Outcome) checker.Verdict {
+	end := o.End
+	if d.operator != nil {
+		end = d.clientsEnd
+	}
+	v := checker.LivenessByKind(d.clientHistory(o), d.recoveryStart(), int64(o.Liveness), int64(end))
+	if late := d.calmFrom - o.Healed; late > 0 && v.Valid == checker.OK {
+		v.Summary += fmt.Sprintf("; the %v before that are excused, because the operator's requests had to drain", late.Round(time.Millisecond))
+	}
+	return v
 }
 
 // probeKeys has the living clients probe the keys that the workload has not both read and written
@@ -73,7 +89,7 @@ func (d *deployment) probeKeys() {
 			clients = append(clients, c)
 		}
 	}
-	keys := unprovenKeys(d.run.Recorder.History(), max(int64(d.run.Healed), int64(d.quietEnd)))
+	keys := unprovenKeys(d.run.Recorder.History(), d.recoveryStart())
 	limit, working := d.run.Sim.Now(), 0
 	for _, c := range clients[:min(len(clients), len(keys))] {
 		working++

@@ -27,6 +27,7 @@ type replicaCheck struct {
 	lagEvent uint64 // when that was decided
 	checked  int    // members that had to catch up
 	read     int    // members whose final reads succeeded
+	excused  string // describes a lag beyond the bound, for the verdict
 	warnings []string
 }
 
@@ -196,7 +197,7 @@ func (r *replicaCheck) verdicts() []checker.Verdict {
 	case r.checked == 0:
 		v.Valid, v.Summary = checker.Vacuous, "no member was left to check"
 	default:
-		v.Valid, v.Summary = checker.OK, checker.Plural(r.checked, "member")+" reached the highest position"
+		v.Valid, v.Summary = checker.OK, checker.Plural(r.checked, "member")+" reached the highest position"+r.excused
 	}
 	return []checker.Verdict{agreement, v}
 }

@@ -25,6 +25,8 @@ type section struct {
 	Checks struct {
 		// MinReadBack is the share of acknowledged writes that the clients must read back; nil: half.
 		MinReadBack *spec.Percent `toml:"min-read-back,omitempty" effect:"limit"`
+		// Failover is System.Failover.
+		Failover spec.Duration `toml:"failover,omitzero" effect:"limit"`
 	} `toml:"checks"`
 	Faults struct {
 		Damage   []string      `toml:"damage,omitempty" effect:"draw"`  // see System.Damage
@@ -75,6 +77,9 @@ func (c *section) WarnOfUnusedKeys(s *spec.Scenario, given spec.Given) {
 	if s.Vary.Choices != nil { // an option may give a key its effect
 		return
 	}
+	if s.Vary.Window && c.Checks.Failover == 0 {
+		s.Warn("vary.window has no effect without failover in [checks]")
+	}
 	families, topo := s.Faults.ParsedFamilies(), s.Places()
 	if len(c.Faults.Damage) > 0 && (!slices.Contains(families, nemesis.Disk) || len(topo.Nodes) < 3) {
 		s.Warn("faults.damage has no effect: it needs the family disk, and three nodes so that a minority can be damaged")
@@ -105,6 +110,12 @@ func (c *section) Validate(s *spec.Scenario) (toml.Key, error) {
 	}
 	if e := time.Duration(c.Faults.Election); e != 0 && (e < minElection || e > maxElection) {
 		return toml.Key{"faults", "election"}, fmt.Errorf("election = %q: set how long a failover takes, from %v to %v", e, minElection, maxElection)
+	}
+	switch bound := time.Duration(c.Checks.Failover); {
+	case bound != 0 && (bound < minElection || bound > maxElection):
+		return toml.Key{"checks", "failover"}, fmt.Errorf("failover = %q: set how soon a healthy majority must serve after a fault, from %v to %v", bound, minElection, maxElection)
+	case bound == 0 && s.Faults.Shape != "" && s.Faults.Shape != nemesis.Storm.String():
+		return toml.Key{"faults", "shape"}, fmt.Errorf("shape = %q needs to know how long a failover may take: set failover in [checks]", s.Faults.Shape)
 	}
 	for _, pattern := range c.Faults.Damage {
 		if err := nemesis.CheckFilePattern(pattern); err != nil {
@@ -139,7 +150,7 @@ func (s *System) Scenario() *spec.Scenario {
 	}
 	own := spec.SectionOf[*section](sc)
 	own.System, own.system = s.Name, s
-	own.Faults.Damage = s.Damage
+	own.Faults.Damage, own.Checks.Failover = s.Damage, spec.Duration(s.Failover)
 	sc.Name, sc.Doc = s.Name, s.Doc
 	sc.Checks.Liveness = spec.Duration(cmp.Or(s.Recovery, 5*time.Second))
 	sc.Clocks.MaxOffset = spec.Duration(cmp.Or(s.MaxOffset, 250*time.Millisecond))
@@ -184,7 +195,8 @@ func (s *System) SetScenario(sc *spec.Scenario) {
 	s.base, s.Name, s.Doc, s.Regions = sc.Clone(), sc.Name, sc.Doc, regionsOf(sc)
 	s.Duration, s.Recovery, s.MaxOffset = time.Duration(sc.Duration), time.Duration(sc.Checks.Liveness), time.Duration(sc.Clocks.MaxOffset)
 	s.Faults, s.Strength, s.MaxDown, s.Plan = sc.Faults.ParsedFamilies(), sc.Faults.Strength, sc.Faults.MaxDown, sc.Plan()
-	s.Damage = spec.SectionOf[*section](sc).Faults.Damage
+	own := spec.SectionOf[*section](sc)
+	s.Damage, s.Failover = own.Faults.Damage, time.Duration(own.Checks.Failover)
 }
 
 func regionsOf(sc *spec.Scenario) []Region {

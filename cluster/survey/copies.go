@@ -63,9 +63,13 @@ func (s *Survey) remember(d *kv.RangeDescriptor, at sim.Time) {
 
 // Voters lists who decided about ranges, and when. A change that was seen between two looks
 // counts as made at either: both halves of a joint configuration decide.
+//
+// Deprecated: use Requests.Demand.
 func (s *Survey) Voters() []nemesis.Voters { return s.voters(false) }
 
 // EpochVoters is Voters for a cluster with epoch leases: it marks the liveness range.
+//
+// Deprecated: use Requests.Demand.
 func (s *Survey) EpochVoters() []nemesis.Voters { return s.voters(true) }
 
 func (s *Survey) voters(epochLeases bool) []nemesis.Voters {

@@ -38,6 +38,11 @@ func (s *Sequencer) Waiters(span keys.Span) (all []kv.LockWaiter) {
 	return all
 }
 
+// HasLockWaiter reports whether any request waits at a key of a span.
+func (s *Sequencer) HasLockWaiter(span keys.Span) bool {
+	return slices.ContainsFunc(s.waiting, func(w *lockWait) bool { return span.ContainsKey(w.tk.lock.wait.Key) })
+}
+
 // behindRunningRequest reports whether the wait is for a reservation whose request is not blocked.
 // That request may end without taking the lock.
 func (w *lockWait) behindRunningRequest() bool {

@@ -52,6 +52,8 @@ type Config struct {
 	// nil on real nodes.
 	RaftInterceptors  replica.Interceptors
 	InterceptAttempts kvclient.Interceptor
+	// ObserveBatches lets a simulator see how long batches wait. It is nil on real nodes.
+	ObserveBatches kvclient.BatchObserver
 	// NewBoundaryFilter lets a simulator give each engine a filter. It is nil on real nodes.
 	NewBoundaryFilter func() storage.BoundaryFilter
 	// Decommissioned is called when the node has found that it does not belong to the
@@ -162,7 +164,7 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 	}
 	local := kv.SenderFunc(s.send)
 	s.router = kvclient.NewRouter(e, regional{kvclient.NewTransport(e, s.rpc, cfg.NodeID, local, s.peers.address), s}, kvclient.Config{
-		Self: cfg.NodeID, FirstRange: s.firstRange, Clock: s.clock, Intercept: cfg.InterceptAttempts,
+		Self: cfg.NodeID, FirstRange: s.firstRange, Clock: s.clock, Intercept: cfg.InterceptAttempts, Observe: cfg.ObserveBatches,
 		Ahead: func(k keys.Key) bool { return s.wanted != nil && s.wanted.Ahead(k) },
 	})
 	kvclient.ServeStore(e, s.rpc, kv.SenderFunc(s.admitAndSend))

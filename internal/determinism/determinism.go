@@ -22,7 +22,7 @@ func Analyzers() []*analysis.Analyzer {
 // must not depend on the host either; except holds the parts of them
 // that live in the real world.
 var (
-	scope  = []string{"sim", "db", "cluster", "nemesis", "checker", "workloads", "scenarios", "simtest/world", "simtest/spec", "simtest/harness", "simtest/measure", "internal/app", "internal/excuse", "internal/swarm"}
+	scope  = []string{"sim", "db", "cluster", "nemesis", "checker", "workloads", "scenarios", "simtest/world", "simtest/spec", "simtest/harness", "simtest/measure", "internal/app", "internal/availability", "internal/excuse", "internal/swarm"}
 	except = []string{
 		"sim/env/realenv", "sim/env/envtest", "sim/disk/crashtest", "checker/history", "checker/report",
 		"internal/app/interleave", "internal/app/invariant", "internal/app/monitor", "internal/app/pgproxy", "internal/app/suite", "internal/app/upstream",

@@ -23,6 +23,8 @@ type Resolved struct {
 	// salt separates the knobs, clocks and faults that scenarios with [vary] draw for the same seed.
 	// Without it, a sweep of all scenarios would try only one combination per seed.
 	salt string
+	// extendsWindow is Variation.Window, which Scenario no longer has.
+	extendsWindow bool
 
 	Topology  nemesis.Topology
 	MaxOffset time.Duration
@@ -30,7 +32,8 @@ type Resolved struct {
 	Knobs     []KnobValue     // those that are set or differ from their defaults, sorted by name
 	Decode    bool            // messages are delivered as decoded copies
 	Plan      *nemesis.Plan
-	Choices   []Choice // of [vary.choices]
+	Shape     nemesis.PlanShape // of its drawn faults
+	Choices   []Choice          // of [vary.choices]
 
 	Duration time.Duration // clients work this long
 	Healed   time.Duration // all faults heal at this time
@@ -54,13 +57,13 @@ func (e *NameError) Error() string { return fmt.Sprintf("%q: %s", e.Name, e.What
 // Resolved.Scenario. A system completes it by calling DrawKnobs, DrawOffsets and DrawPlan in this
 // order, and may widen the time bounds in between.
 func (s *Scenario) Resolve(seed uint64, namespace string) *Resolved {
-	salt := ""
-	if s.Vary != (Variation{}) {
+	salt, extendsWindow := "", s.Vary.Window
+	if s.Vary != (Variation{Window: extendsWindow}) {
 		salt = s.Name + "/"
 	}
 	s, choices := s.varied(stream(seed, namespace, salt+"vary"))
 	r := &Resolved{
-		Scenario: s, Seed: seed, Namespace: namespace, salt: salt, Topology: s.Places(), Plan: s.Plan(), Choices: choices,
+		Scenario: s, Seed: seed, Namespace: namespace, salt: salt, extendsWindow: extendsWindow, Topology: s.Places(), Plan: s.Plan(), Choices: choices,
 		MaxOffset: time.Duration(s.Clocks.MaxOffset), Offsets: s.offsets(), Decode: s.Network.Decode,
 		Duration: time.Duration(s.Duration), Healed: time.Duration(s.Faults.To),
 		Settle: time.Duration(s.Settle), Liveness: time.Duration(s.Checks.Liveness),
@@ -110,10 +113,10 @@ func (s *Scenario) Model(base network.Config) nemesis.Model {
 }
 
 // DrawPlan adds the faults that the seed draws to the scenario's own. The system supplies Model,
-// Lease, Election, Probes and RaceEvents of the bounds, and [faults] the rest. Races are drawn last,
+// Lease, Election, Failover, Probes and RaceEvents of the bounds, and [faults] the rest. Races are drawn last,
 // outside of the budget for availability. The plan is sorted, as it is when a stored scenario is read.
 func (r *Resolved) DrawPlan(b nemesis.Bounds) {
-	r.Plan = nemesis.Swarm(r.Stream(r.salt+"faults"), r.CompleteBounds(b))
+	r.drawShapedPlan(r.CompleteBounds(b))
 	if f := r.Scenario.Faults; f.Races > 0 && len(b.RaceEvents) > 0 {
 		b.From, b.To = time.Duration(f.From), time.Duration(f.To)
 		draw := nemesis.DrawRaces
@@ -191,7 +194,7 @@ func (r *Resolved) Pin(base network.Config) *Scenario {
 	s.Seed, s.Origin = r.Seed, nil
 	s.bindOriginal(r.Plan)
 	s.Faults.Families, s.Faults.Kinds, s.Faults.Races, s.Faults.Plan = []string{}, nil, 0, PlanLines(r.Plan)
-	s.Faults.Storm, s.Faults.MarksDrawn = false, true
+	s.Faults.Storm, s.Faults.Shape, s.Faults.MarksDrawn = false, "", true
 	s.Clocks.Offsets = nil
 	for _, d := range r.Offsets {
 		s.Clocks.Offsets = append(s.Clocks.Offsets, Duration(d))

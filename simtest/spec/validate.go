@@ -171,7 +171,7 @@ func (s *Scenario) validateFaults() (toml.Key, error) {
 			return at, fmt.Errorf(`the fault would start after the fault window, which ends at T+%s: start it earlier, or raise "to"`, f.To)
 		}
 	}
-	return nil, nil
+	return s.validateShape()
 }
 
 // parsePlanLine parses one line of a plan and checks it against a topology.

@@ -77,7 +77,7 @@ func (s *Scenario) warnOfUnusedDraws(defaults *Scenario, given Given) {
 		changed bool
 	}{
 		{"strength", f.Strength != usual.Strength}, {"max-down", f.MaxDown != usual.MaxDown},
-		{"max-active", f.MaxActive != usual.MaxActive}, {"min-available", f.MinAvailable != usual.MinAvailable},
+		{"shape", f.Shape != ""}, {"max-active", f.MaxActive != usual.MaxActive}, {"min-available", f.MinAvailable != usual.MinAvailable},
 		{"beyond-max-offset", f.Beyond && !usual.Beyond}, {"probes", f.Probes && !usual.Probes}, {"strict-from", f.StrictFrom && !usual.StrictFrom},
 	} {
 		if key.changed && len(f.Families) == 0 {

@@ -99,6 +99,7 @@ func (s *Scenario) SetDuration(d time.Duration) (movedFaults bool) {
 	if Duration(d) < s.Duration && s.SLO == nil { // objectives would pass because the faults are shorter
 		defer s.WaiveCutFaults()
 	}
+	s.Vary.Window = false // the caller has chosen the length
 	ratio := float64(d) / float64(s.Duration)
 	scale := func(t Duration) Duration {
 		return Duration(min(time.Duration(float64(t)*ratio).Round(time.Millisecond), d))
@@ -160,6 +161,7 @@ func (s *Scenario) SetPlan(text string) error {
 		s.Faults.To = s.Duration / 2
 	}
 	s.Faults.Families, s.Faults.Kinds, s.Faults.Races, s.Faults.Storm = []string{}, nil, 0, false
+	s.Faults.Shape = ""
 	var mayBeCut []string
 	for _, f := range own.Faults {
 		mayBeCut = append(mayBeCut, f.String(), f.Unmarked().String())

@@ -42,6 +42,7 @@ func (s *sweeping) print(sum *summary) error {
 	printCaveats(w, sum.Scenarios)
 	printCoverage(w, sum.Coverage)
 	sum.printExcuses(w)
+	sum.printJudgedFaults(w)
 	printSpaces(w, sum.reportSpaces(), s.opts.Spaces)
 	s.printFailures(w, representatives(s.distinctFailures(sum)), sum.failures)
 	for _, d := range sum.Differing {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"simulacrum/internal/availability"
 	"simulacrum/internal/excuse"
 	"simulacrum/sim/space"
 )
@@ -32,6 +33,20 @@ func (sum *summary) printExcuses(w io.Writer) {
 			fmt.Fprintf(t, "%s\t%d\n", name, counts.Visits[name])
 		}
 		t.Flush()
+	}
+}
+
+// printJudgedFaults prints how many faults lasted long enough to test a failover.
+func (sum *summary) printJudgedFaults(w io.Writer) {
+	for _, counts := range sum.Spaces {
+		if counts.Name != availability.SpaceName {
+			continue
+		}
+		var total int64
+		for _, n := range counts.Visits {
+			total += n
+		}
+		fmt.Fprintf(w, "\nfaults judged for failover: %d\n", total)
 	}
 }
 

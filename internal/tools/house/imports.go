@@ -123,8 +123,8 @@ var importRules = []importRule{
 		why: "a cluster needs machines, not runs",
 		use: "simtest/world",
 	},
-	{room: "cluster", ban: []string{"./internal"}, only: []string{"./internal/app/rowtext", "./internal/swarm"}, why: hostHelpers, use: "env.Env"},
-	{room: "scenarios", ban: []string{"./internal"}, only: []string{"./internal/app", "./internal/excuse", "./internal/swarm"}, why: hostHelpers, use: "env.Env"},
+	{room: "cluster", ban: []string{"./internal"}, only: []string{"./internal/app/rowtext", "./internal/availability", "./internal/swarm"}, why: hostHelpers, use: "env.Env"},
+	{room: "scenarios", ban: []string{"./internal"}, only: []string{"./internal/app", "./internal/availability", "./internal/excuse", "./internal/swarm"}, why: hostHelpers, use: "env.Env"},
 }
 
 // layers orders the rooms of the database: each may import only rooms with a

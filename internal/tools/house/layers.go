@@ -20,7 +20,7 @@ type part []string
 var folderLayers = [][]part{
 	{{"internal"}},
 	{{"sim", "internal/socket"}, {"checker", "internal/guarantee", "internal/plant", "internal/proof"}},
-	{{"db"}, {"nemesis"}, {"internal/excuse"}},
+	{{"db"}, {"nemesis", "internal/availability"}, {"internal/excuse"}},
 	{{"simtest", "internal/app/faultspec"}, {"workloads", "internal/postgres"}, {"internal/app/rowtext"}},
 	{
 		{"cluster"},

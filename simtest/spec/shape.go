@@ -1,0 +1,65 @@
+package spec
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/BurntSushi/toml"
+
+	"simulacrum/nemesis"
+)
+
+// failoversPerWindow is how many failover bounds must fit into a fault window for seeds to draw all shapes.
+const failoversPerWindow = 4
+
+// drawShape returns the shape of the run's plan. Half of the seeds draw a storm, and so do all whose
+// window neither holds the other shapes nor may grow.
+func (r *Resolved) drawShape(b nemesis.Bounds) nemesis.PlanShape {
+	f := r.Scenario.Faults
+	fits := b.Failover > 0 && len(b.Families) > 0 && (r.extendsWindow || b.To-b.From >= failoversPerWindow*b.Failover)
+	if written, err := nemesis.ParsePlanShape(f.Shape); err == nil {
+		if written != nemesis.Storm && !fits && len(b.Families) > 0 {
+			r.Scenario.Warn("faults.shape = %q needs a fault window of %v to judge its failovers: raise faults.to, or set window = true in [vary]",
+				f.Shape, (failoversPerWindow * b.Failover).Round(time.Second))
+		}
+		return written
+	}
+	// Races and upgrades are spread over a storm's window.
+	upgrades := slices.ContainsFunc(r.Topology.Nodes, func(p nemesis.Place) bool { return p.Versions > 1 })
+	if !fits || f.Races > 0 || upgrades {
+		return nemesis.Storm
+	}
+	switch n := r.Stream(r.salt + "shape").IntN(10); {
+	case n < 3:
+		return nemesis.OneAtATime
+	case n < 5:
+		return nemesis.Lasting
+	}
+	return nemesis.Storm
+}
+
+// drawShapedPlan draws the shape and the faults of the families. It lengthens the run with its window,
+// also in the scenario, so that a stored run repeats it.
+func (r *Resolved) drawShapedPlan(b nemesis.Bounds) {
+	rng := r.Stream(r.salt + "faults")
+	r.Shape = r.drawShape(b)
+	if !r.extendsWindow || len(b.Families) == 0 {
+		r.Plan = r.Shape.Draw(rng, b)
+		return
+	}
+	var end time.Duration
+	r.Plan, end = r.Shape.DrawExtended(rng, b)
+	added := end - b.To
+	r.Healed += added
+	r.Duration += added
+	r.Scenario.Faults.To += Duration(added)
+	r.Scenario.Duration += Duration(added)
+}
+
+func (s *Scenario) validateShape() (toml.Key, error) {
+	if _, err := nemesis.ParsePlanShape(s.Faults.Shape); err != nil && s.Faults.Shape != "" {
+		return toml.Key{"faults", "shape"}, fmt.Errorf("%w, or omit it to let each seed draw one", err)
+	}
+	return nil, nil
+}
