@@ -95,6 +95,7 @@ const (
 	NewRange                     // it still shares its stores with the range from which it was split
 	ToleranceAtRisk              // after the change the range would survive fewer failures
 	NoSpareNode                  // a voter should move to another store of its node, which is safe only by way of another node
+	SlowStore                    // the leaseholder's store is far slower than its peers
 )
 
 // String returns the cause in words.
@@ -105,7 +106,8 @@ func (c Cause) String() string {
 		"lease preference", "nearer to the requests", "too large", "too many requests", "too small",
 		"replicas elsewhere than the left neighbour's", "cannot merge for now", "a replica is silent", "placed by parts", "new range",
 		"the range would survive fewer failures",
-		"a move between the disks of a node waits for a spare node, since the range would survive fewer failures"}[c]
+		"a move between the disks of a node waits for a spare node, since the range would survive fewer failures",
+		"the store is slow"}[c]
 }
 
 // Exclusion says why a store could not be a target.

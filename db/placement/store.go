@@ -102,6 +102,8 @@ type Store struct {
 	// Throttled stores are sent no snapshot: they are receiving as many as they take,
 	// or declined one a short time ago. Time is the observer's affair.
 	Throttled bool
+	// Slow stores are far slower than their peers. They keep their replicas, and shed their leases.
+	Slow bool
 }
 
 // String prints the store for reading.
