@@ -31,6 +31,11 @@ type Config struct {
 	// Decommissioned is called, at most once, when the node finds that it does not
 	// belong to the cluster any more.
 	Decommissioned func()
+	// ClockBound returns a timestamp above all that the node has served. If it is nil, a contested
+	// epoch lasts until it expires.
+	ClockBound func() hlc.Timestamp
+	// CheckHealth returns an error if the node is unable to serve. It may be nil.
+	CheckHealth func() error
 }
 
 // Liveness is one incarnation's view of who is alive, and its own place in it.
@@ -60,6 +65,11 @@ type Liveness struct {
 	increments map[kv.NodeID]*env.Promise[Seen]
 	loop       env.Task
 	reader     env.Task // of all records, until they were read; else nil
+
+	resigned resignation
+	// unconfirmed is set from the first attempt at a heartbeat until one succeeds.
+	unconfirmed      bool
+	unconfirmedSince time.Duration // Mono
 }
 
 type holding struct {

@@ -26,6 +26,19 @@ func (r *replica) canLead() bool {
 	return r.role == Voter && r.store >= 0 && r.status == Live && !r.behind
 }
 
+// slow reports whether a replica's store is known to be slow.
+func (v *view) slow(r *replica) bool { return r.store >= 0 && v.c.stores[r.store].Slow }
+
+// mayReceiveLease reports whether the lease may move to a replica for a preference or for load.
+// A slow store gets leases only from another slow store.
+func (v *view) mayReceiveLease(r *replica) bool {
+	if !v.slow(r) {
+		return r.canLead()
+	}
+	holder := v.leaseholder()
+	return r.canLead() && holder != nil && v.slow(holder)
+}
+
 func (v *view) rank(r *replica) int {
 	prefs := v.r.Config.LeasePreferences
 	for i, p := range prefs {
@@ -76,7 +89,7 @@ func (v *view) standing(set []replica, holder kv.StoreID) standing {
 	own := v.requestNanos(at)
 	best := own
 	for i := range set {
-		if set[i].canLead() && v.rank(&set[i]) == s.rank {
+		if v.mayReceiveLease(&set[i]) && v.rank(&set[i]) == s.rank {
 			best = min(best, v.requestNanos(&set[i]))
 		}
 	}
@@ -111,7 +124,15 @@ func (v *view) successor(set []replica, leaving kv.StoreID) kv.StoreID {
 	return best.id
 }
 
+// leadsBetter returns a negative number if a is the better leaseholder, and a positive one if b is.
 func (v *view) leadsBetter(a, b *replica) int {
+	// A suspect store is better than a slow one, which may have delayed its heartbeats.
+	if v.slow(a) != v.slow(b) && max(a.status, b.status) <= Suspect {
+		if v.slow(a) {
+			return 1
+		}
+		return -1
+	}
 	order := cmp.Or(cmp.Compare(a.status, b.status), cmp.Compare(v.rank(a), v.rank(b)))
 	if order == 0 && v.follows() {
 		order = cmp.Compare(v.requestNanos(a), v.requestNanos(b))
@@ -146,35 +167,43 @@ func (v *view) transfer(cause Cause, from *replica, to kv.StoreID) Decision {
 	return d
 }
 
-// shed takes the lease from a draining node, whatever preferences say.
+// shed moves the lease off a draining node or a slow store, regardless of lease preferences.
 func (c *Cluster) shed(r *Range, _ *rand.Rand) Decision {
 	v := c.view(r)
 	holder := v.leaseholder()
-	if holder == nil || holder.status != Draining {
+	if holder == nil || holder.status != Draining && !v.slow(holder) {
 		return v.nothing(InPlace)
 	}
 	to := v.successor(v.replicas, holder.id)
-	if i := c.find(to); to == 0 || c.stores[i].Status > Suspect {
+	usable := to != 0 && c.stores[c.find(to)].Status <= Suspect
+	switch {
+	case holder.status == Draining && usable:
+		return v.transfer(Drains, holder, to)
+	case holder.status == Draining:
 		return v.nothing(NoLeaseTarget)
+	case usable && !c.stores[c.find(to)].Slow:
+		return v.transfer(SlowStore, holder, to)
 	}
-	return v.transfer(Drains, holder, to)
+	return v.nothing(InPlace)
 }
 
-// Lease says whether the lease should be elsewhere: off a draining node, with the
-// voter that is preferred most, near the requests, or where there are fewer of them.
+// Lease decides whether the lease should move: off a draining node or a slow store, to the most
+// preferred voter, nearer to the requests, or to a store with less load.
 func (c *Cluster) Lease(r *Range, rng *rand.Rand) Decision {
 	v := c.view(r)
 	holder := v.leaseholder()
 	if holder == nil {
 		return v.nothing(InPlace)
 	}
-	if holder.status == Draining {
-		return c.shed(r, rng)
+	if holder.status == Draining || v.slow(holder) {
+		if d := c.shed(r, rng); d.Reason.Cause != InPlace {
+			return d
+		}
 	}
 	var peers []replica // that could lead, of the best rank
 	best := v.rank(holder)
 	for _, p := range v.replicas {
-		if !p.canLead() || p.id == holder.id || v.rank(&p) > best {
+		if !v.mayReceiveLease(&p) || p.id == holder.id || v.rank(&p) > best {
 			continue
 		}
 		if n := v.rank(&p); n < best {

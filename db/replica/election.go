@@ -30,10 +30,13 @@ func (r *Replica) rearm(draw bool) {
 // tickElection counts one tick without a leader. At the election time-out a voter campaigns, and
 // any other replica wakes the voters, with back-off. The time-out exceeds ElectionTicks, since peers
 // refuse their votes until then. A random part of a tick separates the campaigns of replicas that
-// tick together.
+// tick together. If the leader's node is unreachable too, the shortest time-out applies.
 func (r *Replica) tickElection() {
 	e := &r.election
 	e.elapsed++
+	if e.elapsed > r.cfg.Tunables.ElectionTicks && mayHoldLease(r.self) && r.leaderIsDown() {
+		e.target = min(e.target, e.elapsed)
+	}
 	if e.elapsed < e.target || e.timer != 0 {
 		return
 	}
@@ -51,6 +54,12 @@ func (r *Replica) tickElection() {
 	})
 }
 
+// leaderIsDown reports whether r knows a leader, and cannot reach its node.
+func (r *Replica) leaderIsDown() bool {
+	d, ok := r.peer(r.leader)
+	return ok && !r.cfg.Host.Live(d.NodeID)
+}
+
 // maxWakeInterval is the most election time-outs between two attempts of a non-voter to wake its
 // range. It bounds how long the non-voter stays behind after messages were lost without a reconnect.
 const maxWakeInterval = 16
@@ -61,11 +70,15 @@ func isWakeDue(timeouts int) bool {
 	return bits.OnesCount(uint(timeouts)) == 1 || timeouts%maxWakeInterval == 0
 }
 
-// campaign stands for election, if that makes sense.
+// campaign starts a pre-vote, unless r is the leader or is unable to lead.
 func (r *Replica) campaign() {
 	if r.role == raft.StateLeader || r.quiesced || r.gone {
 		return
 	}
+	if r.cfg.Health.Stalled {
+		return // the others' votes could elect it
+	}
+	r.election.withdrawn = false
 	r.cfg.Env.Probe(probeCampaign)
 	r.rearm(true)
 	_ = r.rn.Campaign() // it has no error to give for a local message

@@ -70,6 +70,7 @@ var identityRules = fieldrule.Table[Replica]{
 	fieldrule.Free[Replica]("checked", "it is the previous value for these rules"),
 	fieldrule.Free[Replica]("queued ackedEarly quiesced election held holding dropStaleAt", "they decide only when work is done"),
 	fieldrule.Free[Replica]("newcomers lagged load sample", "they are hints and statistics, and any value is safe"),
+	fieldrule.Free[Replica]("availability", "it decides only when requests are refused"),
 	fieldrule.Free[Replica]("interceptor", "it belongs to the simulator"),
 }
 
@@ -221,7 +222,7 @@ func inheritedTime(field string, get func(*Replica) hlc.Timestamp) fieldrule.Rul
 
 // transientFields are those that neither a split nor a merge has to pass on.
 const transientFields = "cfg engine checked election queued ackedEarly quiesced ticks lastUse gone removed newcomers lagged interceptor held holding " +
-	"sample dropStaleAt load closing.evaluating closing.early closing.listed closing.followers closing.asked"
+	"availability sample dropStaleAt load closing.evaluating closing.early closing.listed closing.followers closing.asked"
 
 // mergeRules relate the right side of a merge to the left side that has absorbed it, by a command or
 // by a snapshot.

@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"go.etcd.io/raft/v3"
@@ -32,7 +33,7 @@ import (
 // expiration by his own clock, and the second cannot have seen the epoch ended before the
 // expiration has passed by the clock of whoever ended it. What liveness needs to be
 // written, the index and the records themselves, has leases that end by themselves: who
-// could end the epoch of whoever holds the records?
+// could end the epoch of whoever holds the records? leasekind.go covers failing heartbeats.
 
 // Epochs is what a replica asks of its node's liveness, which see.
 type Epochs interface {
@@ -116,37 +117,71 @@ func (r *Replica) epochFor(to kv.ReplicaDescriptor, now hlc.Timestamp) (int64, e
 	}
 }
 
-// tickEpoch sees to it that lease and leadership come together also where connections are cut
-// between some nodes and not between others: who leads must be able to have a lease, and who has
-// the lease must be in touch with who leads. Nobody else would do anything about it.
+// tickEpoch brings the lease and the leadership together in a partial partition. A leader contests
+// the epoch of a leaseholder that it cannot hear. If it cannot reach the liveness range to end that
+// epoch, it transfers its leadership.
 func (r *Replica) tickEpoch() {
-	if r.role != raft.StateLeader || r.quiesced || !r.usesEpochs() {
+	l := &r.state.Lease
+	needsOthersEpoch := l.Epoch > 0 && !r.ownsLease()
+	if r.role != raft.StateLeader || r.quiesced || !needsOthersEpoch {
 		r.lease.barred, r.lease.unheard = 0, 0
 		return
 	}
-	patience := 2 * r.cfg.Tunables.ElectionTicks
-	now, l := r.cfg.Clock.Present(), r.state.Lease
-	if epoch, _ := r.cfg.Epochs.Self(); r.cfg.Epochs.HoldsEpoch(epoch, now) {
+	now := r.cfg.Clock.Present()
+	status := r.LeaseStatus(now)
+	r.lease.barred++
+	if status == LeaseExpired || !r.cfg.heartbeatsFail() {
 		r.lease.barred = 0
-	} else if r.lease.barred++; r.lease.barred > patience && r.LeaseStatus(now) != LeaseValid {
+	}
+	if r.lease.barred > r.cfg.Tunables.ElectionTicks {
 		r.lease.barred = 0
 		r.yield(now)
 	}
 	p, ok := r.progress(l.Replica.ReplicaID)
-	if l.Epoch == 0 || !ok || p.RecentActive || r.LeaseStatus(now) != LeaseOther {
+	if !ok || p.RecentActive || status != LeaseOther {
 		r.lease.unheard = 0
 		return
 	}
-	if r.lease.unheard++; r.lease.unheard == patience {
-		r.cfg.Env.Probe(probeContested)
-		r.cfg.Env.Go("lease: contest", func(t env.Task) {
-			t.SetDeadline(r.cfg.Env.Mono() + epochStepLimit)
-			if err := r.cfg.Epochs.Contest(t, l.Replica.NodeID); err != nil {
-				r.cfg.Env.Log("r%d: the epoch of n%d is not contested: %v", r.rangeID, l.Replica.NodeID, err)
-			}
-			r.lease.unheard = 0
-		})
+	r.lease.unheard++
+	// After a failover, the leaseholder has already been silent for an election time-out.
+	failedOver := p.Match == 0 && !r.cfg.Host.Live(l.Replica.NodeID)
+	if failedOver || r.lease.unheard >= 2*r.cfg.Tunables.ElectionTicks {
+		r.contest(l.Replica.NodeID)
 	}
+}
+
+// contest contests a node's epoch. If that has been done, it checks whether the node has resigned.
+func (r *Replica) contest(n kv.NodeID) {
+	if r.cfg.Epochs.Record(n).Contested {
+		r.cfg.refreshRecord(n)
+		return
+	}
+	r.cfg.Env.Probe(probeContested)
+	r.cfg.askLiveness(n, func(t env.Task) error { return r.cfg.Epochs.Contest(t, n) })
+}
+
+// refreshRecord reads a node's liveness record in the background. Gossip would bring it too, but may
+// need seconds to get around a partition.
+func (c *Config) refreshRecord(n kv.NodeID) {
+	c.askLiveness(n, func(t env.Task) error {
+		_, err := c.Epochs.Read(t, n)
+		return err
+	})
+}
+
+// askLiveness starts a request for a node's liveness record, unless the store has one in flight.
+func (c *Config) askLiveness(n kv.NodeID, request func(env.Task) error) {
+	if slices.Contains(c.asking, n) {
+		return
+	}
+	c.asking = append(c.asking, n)
+	c.Env.Go("lease: liveness record", func(t env.Task) {
+		t.SetDeadline(c.Env.Mono() + epochStepLimit)
+		if err := request(t); err != nil {
+			c.Env.Log("replica: the liveness record of n%d: %v", n, err)
+		}
+		c.asking = slices.DeleteFunc(c.asking, func(o kv.NodeID) bool { return o == n })
+	})
 }
 
 // yield has another replica lead, whose node could have the lease.
@@ -167,8 +202,8 @@ func (r *Replica) yield(now hlc.Timestamp) {
 // come later want it all the same.
 const epochStepLimit = 5 * time.Second
 
-// epochStep takes the next step towards a lease of an epoch, or joins the one that is being
-// taken, and returns when it is.
+// epochStep takes the next step towards an epoch-based lease, or joins the one in progress. It returns
+// when the step ends, or when the range no longer depends on it.
 func (r *Replica) epochStep(t env.Task) error {
 	p := r.lease.step
 	if p == nil {
@@ -181,8 +216,19 @@ func (r *Replica) epochStep(t env.Task) error {
 			p.Resolve(struct{}{}, err)
 		})
 	}
-	_, err := p.Wait(t, "lease: epoch", -1)
-	return err
+	for sequence, role := r.state.Lease.Sequence, r.role; ; {
+		if r.onlyHolderCanProceed(r.LeaseStatus(r.cfg.Clock.Present())) {
+			r.lastUse = r.ticks
+			r.wake(true) // ticks move the leadership
+		}
+		_, err := p.Wait(t, "lease: epoch", r.cfg.Tunables.Tick)
+		if err != env.ErrTimeout || p.Ready() {
+			return err
+		}
+		if sequence != r.state.Lease.Sequence || role != r.role || !r.needsLiveness(r.LeaseStatus(r.cfg.Clock.Present())) {
+			return nil
+		}
+	}
 }
 
 func (r *Replica) takeEpochStep(t env.Task) error {

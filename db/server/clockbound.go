@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/rules"
 	"simulacrum/db/storage"
+	"simulacrum/db/store"
 	"simulacrum/sim/env"
 )
 
@@ -41,21 +42,29 @@ func (s *Server) waitForClock(t env.Task) error {
 	if err := s.clock.RestartWait(t, bound); err != nil {
 		return err
 	}
-	return s.moveClockBound(t)
+	return s.moveClockBound(t, 0)
 }
 
-// keepClockBound keeps the bound ahead of the clock. While the disk does not answer it stays
-// where it is, and when the clock comes there nothing is served any more.
+// keepClockBound keeps the bound ahead of the clock. If the disk stalls, the node stops serving when
+// its clock reaches the bound.
 func (s *Server) keepClockBound(t env.Task) {
+	var last, beforeLast time.Duration
 	for t.Sleep(env.Duration(s.env, knobClockBound)/2) == nil && !s.closing {
-		if err := s.moveClockBound(t); err != nil && !errors.Is(err, env.ErrTimeout) {
+		// A bound must outlast its own write and the next one, or a node with a slow disk could not
+		// even transfer its leases. One long write is ignored, since a restart waits for the bound.
+		writeTime := min(last, beforeLast, 2*store.StallTimeout)
+		began := s.env.Mono()
+		if err := s.moveClockBound(t, 2*writeTime); err != nil && !errors.Is(err, env.ErrTimeout) {
 			return
 		}
+		beforeLast = last
+		last = s.env.Mono() - began
 	}
 }
 
-func (s *Server) moveClockBound(t env.Task) error {
-	bound := s.clock.NextBound(env.Duration(s.env, knobClockBound))
+// moveClockBound stores a bound that lasts for clock.bound plus extra. The stored bound never decreases.
+func (s *Server) moveClockBound(t env.Task, extra time.Duration) error {
+	bound := s.clock.NextBound(env.Duration(s.env, knobClockBound) + extra).Forward(s.clockBound)
 	var b storage.Batch
 	b.Put(clockBoundKey, bound.Encode(nil))
 	// One disk is enough, because a start reads all of them.

@@ -35,7 +35,7 @@ const (
 // reopenPause is the time between the failure of a store and the next attempt to open it.
 const reopenPause = time.Second
 
-// offlineAttribute marks a store in gossip whose disk has failed.
+// offlineAttribute marks a store in gossip whose disk has failed or stalled.
 const offlineAttribute = "offline"
 
 // bootstrapKey marks a disk whose part of the first ranges is written. Its value is the position of
@@ -51,6 +51,8 @@ type localStore struct {
 	engine  *storage.Engine
 	store   *store.Store
 	failure error // why it is offline; nil if it is online
+
+	stalled, slow bool // as last gossiped
 }
 
 // nodeEnv is the environment of a node with several disks.
@@ -188,7 +190,7 @@ func (s *Server) openStore(t env.Task, id kv.StoreID, incarnation uint32, e env.
 	return store.Open(t, store.Config{
 		Env: e, Engine: engine, Clock: s.clock, NodeID: s.cfg.NodeID, StoreID: id, Incarnation: incarnation, Version: &s.gate,
 		Transport: (*transport)(s), Cluster: (*clusterView)(s), Observer: s.cfg.Observer, Sender: (*anywhere)(s), DB: s.db,
-		Interceptors: s.cfg.RaftInterceptors,
+		Interceptors: s.cfg.RaftInterceptors, Deaf: s.rpc.Deaf,
 	})
 }
 
@@ -260,14 +262,17 @@ func (d *localStore) capacity() gossip.StoreCapacity {
 	return d.store.Capacity()
 }
 
-// publishStore gossips the descriptor of a store.
+// publishStore gossips the descriptor of a store, with its health as an attribute.
 func (s *Server) publishStore(d *localStore, c gossip.StoreCapacity) {
 	desc := &gossip.StoreDescriptor{StoreID: d.id, NodeID: s.cfg.NodeID, Capacity: c, Trips: s.trips()}
 	if len(desc.Trips) > 0 {
 		s.env.Probe(rules.RoundTripsGossiped)
 	}
-	if d.failure != nil {
+	switch {
+	case d.failure != nil || d.stalled:
 		desc.Attributes = []string{offlineAttribute}
+	case d.slow:
+		desc.Attributes = []string{slowAttribute}
 	}
 	if err := s.gossip.PublishStore(desc, 0); err != nil {
 		s.env.Log("server: %v", err)

@@ -71,6 +71,7 @@ type wal struct {
 	head       int // waiters before it are done
 	finish     bool
 	idle       bool // the task waits for work, and not for the disk
+	timer      roundTimer
 }
 
 // rotate makes the next records go to a new file. It returns its number.
@@ -168,7 +169,7 @@ func (w *wal) setDurable(seq uint64) {
 	}
 }
 
-// run is the log task. It alone writes to log files.
+// run is the log task. It is the only writer of log files, and times its waits for the disk.
 func (w *wal) run(t env.Task) {
 	for {
 		if w.head < len(w.waiters) && w.waiters[w.head].seq <= w.durable {
@@ -186,12 +187,14 @@ func (w *wal) run(t env.Task) {
 			break
 		}
 		w.e.stallWrites(t)
+		w.timer.start(w.e.env.Mono())
 		w.write(t)
 		if w.wantSync > w.durable || w.finish {
 			t.Yield("storage: log written, before sync")
 			w.sync()
 		}
 		w.e.removeOldLogs()
+		w.timer.stop(w.e.env.Mono())
 	}
 	if w.f != nil {
 		w.sync()

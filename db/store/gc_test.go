@@ -300,6 +300,7 @@ func TestGCPatience(t *testing.T) {
 	c.run(10 * time.Millisecond)
 	n.store.gc.next = 0
 	c.until(time.Second, func() bool { return n.store.gc.running })
+	n.stopTicks()
 	c.run(gcPatience - time.Second)
 	if !n.store.gc.running {
 		t.Fatal("nothing is waited for, and nothing is tested")

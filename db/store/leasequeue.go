@@ -5,6 +5,7 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
+	"simulacrum/db/rules"
 	"simulacrum/sim/env"
 )
 
@@ -16,12 +17,18 @@ type leaseWork struct{ *allocator }
 // leasePatience is how long one range may keep the others waiting.
 const leasePatience = 10 * time.Second
 
+// shedUrgency is the need of a lease on a slow store. Such leases move concurrently, because each
+// transfer is slow too.
+const shedUrgency = 4
+
 // need implements queueWork.
 func (w *leaseWork) need(id kv.RangeID) int {
 	_, d, ok := w.decide(id, nil)
 	switch {
 	case !ok || d.Action != placement.TransferLease:
 		return 0
+	case d.Reason.Cause == placement.SlowStore:
+		return shedUrgency
 	case d.Reason.Cause == placement.Drains:
 		return 3
 	case d.Reason.Cause == placement.Preferred:
@@ -44,5 +51,8 @@ func (w *leaseWork) process(t env.Task, id kv.RangeID) (verdict, error) {
 		return failed, err
 	}
 	w.p.Probe(probeLeaseMoved)
+	if d.Reason.Cause == placement.SlowStore {
+		w.p.Probe(rules.SlowStoreShedLease)
+	}
 	return settled, nil
 }

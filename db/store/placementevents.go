@@ -110,11 +110,14 @@ func (e *placementEvents) tick() {
 	}
 }
 
-// storeStatuses returns a hash of the known stores and their statuses.
+// storeStatuses returns a hash of the known stores, their statuses and which of them are slow.
 func (e *placementEvents) storeStatuses() uint64 {
 	h := uint64(offset64)
 	for _, s := range e.a.withDead(e.a.world.Stores(e.a.clock.Now())) {
 		h = (h ^ (uint64(s.ID)<<8 | uint64(s.Status))) * prime64
+		if s.Slow {
+			h++
+		}
 	}
 	return h
 }

@@ -377,6 +377,7 @@ func TestRejectedCommit(t *testing.T) {
 	r := newRules(t, 3, nil)
 	old := r.at
 	r.isolate(old, true)
+	old.stopTicks()
 	txn := r.begin(r.now())
 	var p env.Promise[*kv.BatchResponse]
 	old.proc.Go("client", func(t env.Task) {
@@ -399,6 +400,9 @@ func TestRejectedCommit(t *testing.T) {
 	}
 	r.want("left", string(r.do(get("k")).Responses[0].(*kv.GetResponse).Value), "")
 }
+
+// stopTicks keeps a node from noticing that it has lost its quorum, so that its requests keep waiting.
+func (n *node) stopTicks() { n.proc.Stop(n.store.tickTimer) }
 
 // isolate cuts a node off, or no more.
 func (c *cluster) isolate(n *node, on bool) {

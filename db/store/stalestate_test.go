@@ -66,6 +66,7 @@ func TestRejectedCommitIsNotReportedToPushers(t *testing.T) {
 	push := old.ask(kv.Header{RangeID: 1}, &kv.PushTxnRequest{Key: txn.Key, Pushee: txn.TxnMeta, Type: kv.PushAbort})
 	r.run(100 * time.Millisecond)
 	r.isolate(old, true)
+	old.stopTicks()
 	commit := old.ask(kv.Header{RangeID: 1, Txn: txn}, end(2, "k"))
 	r.run(8 * time.Second) // until the lease has expired
 	r.want("error", r.onOthers(old, put("m", "v")).Err, nil)

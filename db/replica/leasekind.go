@@ -1,0 +1,75 @@
+package replica
+
+import (
+	"simulacrum/db/hlc"
+	"simulacrum/db/liveness"
+)
+
+// An epoch-based lease needs the liveness range. While a node's heartbeats fail, its ranges that are
+// in use change to expiration-based leases, which need only their own quorum. They change back later.
+//
+// Other replicas judge only the newest lease. Two rules make the change safe:
+//
+//   - The holder revokes the old lease before it proposes the new one. It may never learn that the
+//     new one has applied and ended.
+//   - The new lease ends no earlier than the old one, under which future timestamps may have been read.
+
+// heartbeatReporter is an optional interface of Epochs.
+type heartbeatReporter interface{ Failing() bool }
+
+var _ heartbeatReporter = (*liveness.Liveness)(nil)
+
+// heartbeatsFail reports whether the node cannot keep up its epoch at present.
+func (c *Config) heartbeatsFail() bool {
+	h, ok := c.Epochs.(heartbeatReporter)
+	return ok && h.Failing()
+}
+
+// ownsLease reports whether the applied lease names r, whatever its status.
+func (r *Replica) ownsLease() bool { return r.state.Lease.Replica.ReplicaID == r.self.ReplicaID }
+
+// prefersEpochs reports whether the range uses epoch-based leases, and the node's heartbeats work.
+func (r *Replica) prefersEpochs() bool { return r.usesEpochs() && !r.cfg.heartbeatsFail() }
+
+// wantsEpochLease reports whether a lease that r requests at time now is epoch-based.
+func (r *Replica) wantsEpochLease(now hlc.Timestamp) bool {
+	if !r.prefersEpochs() {
+		return false
+	}
+	end := r.state.Lease.Expiration
+	if end.Less(now) {
+		return true
+	}
+	epoch, expiration := r.cfg.Epochs.Self()
+	return r.cfg.Epochs.HoldsEpoch(epoch, now) && end.LessEq(expiration)
+}
+
+// hasWrongLeaseKind reports whether r should replace its lease by one of the other kind.
+func (r *Replica) hasWrongLeaseKind(now hlc.Timestamp) bool {
+	return r.usesEpochs() && r.wantsEpochLease(now) != (r.state.Lease.Epoch > 0)
+}
+
+// ownLeaseEnd returns a timestamp above all that r can have served under the applied lease.
+func (r *Replica) ownLeaseEnd() hlc.Timestamp {
+	if r.ownsLease() && r.state.Lease.Epoch > 0 {
+		return r.cfg.Epochs.Record(r.cfg.NodeID).Expiration
+	}
+	return r.state.Lease.Expiration
+}
+
+// needsLiveness reports whether the next step towards a lease with this status is an epochStep.
+func (r *Replica) needsLiveness(status LeaseStatus) bool {
+	switch status {
+	case LeaseLapsed, LeaseUnknown:
+		return true
+	case LeaseValid, LeaseStasis:
+		return r.state.Lease.Epoch > 0 && !r.hasWrongLeaseKind(r.cfg.Clock.Present())
+	}
+	return r.wantsEpochLease(r.cfg.Clock.Present())
+}
+
+// onlyHolderCanProceed reports whether the lease belongs to an epoch of another node that r cannot
+// end. Its holder can still replace it, once it is the leader.
+func (r *Replica) onlyHolderCanProceed(status LeaseStatus) bool {
+	return (status == LeaseLapsed || status == LeaseUnknown) && r.cfg.heartbeatsFail()
+}

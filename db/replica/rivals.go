@@ -1,0 +1,48 @@
+package replica
+
+import (
+	"cmp"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+
+	"simulacrum/db/rules"
+)
+
+// Random time-outs separate only the campaigns that they start. The survivors of a quiesced range
+// campaign as soon as a request wakes them. Each would grant the other's pre-vote, vote for itself,
+// and then wait for an election time-out. So rivals are ranked, and the lower one withdraws.
+
+// noteRival handles another replica's request for votes during r's own campaign. It runs before
+// Raft sees the request.
+func (r *Replica) noteRival(m *raftpb.Message) {
+	st := r.rn.BasicStatus()
+	isVote := m.Type == raftpb.MsgVote
+	switch {
+	case st.RaftState == raft.StatePreCandidate && !isVote && m.Term > st.Term && !r.outranks(m):
+		// Messages keep their order, so the rival's request arrives before its grant.
+		r.election.withdrawn = true
+		r.cfg.Env.Probe(rules.CampaignWithdrawn)
+	case st.RaftState == raft.StateCandidate && isVote && m.Term == st.Term && r.outranks(m):
+		// With five voters, both can pass the pre-vote before they hear of each other. Unless one
+		// of them wins, the higher one tries again early.
+		e := &r.election
+		e.elapsed = max(e.elapsed, e.target-r.cfg.Tunables.HeartbeatTicks-1)
+	}
+}
+
+// outranks reports whether r has a newer log than the sender of a request for votes, or an equal
+// log and a lower ID.
+func (r *Replica) outranks(m *raftpb.Message) bool {
+	last := r.log.last
+	return cmp.Or(cmp.Compare(last.term, m.LogTerm), cmp.Compare(last.index, m.Index), cmp.Compare(m.From, uint64(r.self.ReplicaID))) > 0
+}
+
+// campaignIfDeposed campaigns at once if r has lost its leadership to a later term in which it has
+// neither voted nor seen a leader. The candidate of that term may lack entries and be unable to win.
+// If the term does have a leader, its followers ignore the pre-vote.
+func (r *Replica) campaignIfDeposed(ledTerm uint64) {
+	if st := r.rn.BasicStatus(); st.Term > ledTerm && st.Lead == raft.None && st.Vote == raft.None {
+		r.campaign()
+	}
+}

@@ -1,0 +1,152 @@
+package replica
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"go.etcd.io/raft/v3"
+
+	"simulacrum/db/kv"
+	"simulacrum/db/rules"
+	"simulacrum/sim/env"
+)
+
+// A replica is unavailable if its store has stalled, or if it has the lease and no quorum. It then
+// lets no request wait, because a gateway tries other replicas only after it has an answer.
+
+var errUnavailable = errors.New("the replica has a stalled disk or no quorum")
+
+// availability is what a replica needs to notice that it is unavailable, and to release requests.
+type availability struct {
+	leaderless int        // consecutive ticks without a known leader
+	parked     []env.Task // of the requests that wait in the replica
+}
+
+// unavailable reports whether r cannot complete writes.
+func (r *Replica) unavailable() bool { return r.cfg.Health.Stalled || r.lostQuorum() }
+
+// lostQuorum reports whether r has the last lease, and has had no leader for an election time-out.
+func (r *Replica) lostQuorum() bool {
+	return r.availability.leaderless >= r.cfg.Tunables.ElectionTicks && r.ownsLease() && r.rn.BasicStatus().Lead == raft.None
+}
+
+// tickAvailability releases the requests and the leadership of an unavailable replica.
+func (r *Replica) tickAvailability() {
+	a := &r.availability
+	a.leaderless++
+	if r.rn.BasicStatus().Lead != raft.None {
+		a.leaderless = 0
+	} else if r.role == raft.StateLeader {
+		// Raft has just stepped down, after an election time-out without a quorum.
+		a.leaderless = r.cfg.Tunables.ElectionTicks
+	}
+	if !r.unavailable() {
+		return
+	}
+	r.releaseRequests()
+	r.stepDownIfStalled()
+	if r.lostQuorum() && r.state.Lease.Epoch > 0 && r.HoldsLease() {
+		// If the other replicas have a leader, it contests the epoch.
+		r.cfg.refreshRecord(r.cfg.NodeID)
+	}
+}
+
+// StallChanged tells r that Health.Stalled has changed. Quiesced replicas need the call too.
+func (r *Replica) StallChanged() {
+	defer r.exit(r.enter())
+	switch {
+	case r.cfg.Health.Stalled:
+		r.releaseRequests()
+		r.stepDownIfStalled()
+	case r.role == raft.StateLeader:
+		// A transfer to the leader aborts the pending one, which would block proposals.
+		r.rn.TransferLeader(uint64(r.self.ReplicaID))
+	}
+}
+
+// stepDownIfStalled transfers the leadership of a stalled store to a voter with the longest log. Raft
+// never does so by itself, because heartbeats need no disk.
+func (r *Replica) stepDownIfStalled() {
+	if !r.cfg.Health.Stalled || r.role != raft.StateLeader {
+		return
+	}
+	r.wake(true)
+	if r.rn.BasicStatus().LeadTransferee != raft.None {
+		return
+	}
+	var best []kv.ReplicaDescriptor
+	var longest uint64
+	for _, d := range r.state.Desc.Replicas {
+		p, ok := r.progress(d.ReplicaID)
+		isOtherVoter := ok && d.ReplicaID != r.self.ReplicaID && mayHoldLease(d)
+		if !isOtherVoter || p.Match < longest || !r.cfg.Host.Live(d.NodeID) {
+			continue
+		}
+		if p.Match > longest {
+			best, longest = nil, p.Match
+		}
+		best = append(best, d)
+	}
+	if len(best) > 0 {
+		// The target may have stalled too, so the next attempt should not always repeat this one.
+		r.TransferLeadership(best[r.election.rand.IntN(len(best))])
+	}
+}
+
+func (r *Replica) releaseRequests() {
+	for _, t := range r.availability.parked {
+		t.Wake()
+	}
+}
+
+// sendOrRefuse serves a batch, but refuses it if it would have to wait in an unavailable replica.
+// A write that was already proposed gets an ambiguous result.
+func (r *Replica) sendOrRefuse(t env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
+	if r.unavailable() && !ba.ReadsOnly() {
+		return r.refuse()
+	}
+	task := &requestTask{Task: t, r: r}
+	br := r.serve(task, ba)
+	if task.released && br.Err != nil && br.Err.Kind == kv.Timeout {
+		return r.refuse()
+	}
+	return br
+}
+
+func (r *Replica) refuse() *kv.BatchResponse {
+	if r.lostQuorum() {
+		r.cfg.Env.Probe(rules.RefusedWithoutQuorum)
+	}
+	return kv.ErrorResponse(r.notLeaseholder())
+}
+
+// requestTask is the task of a request, whose waits end when the replica is unavailable. Cancel
+// would not do: the task may be the gateway's, which continues with another replica.
+type requestTask struct {
+	env.Task
+	r        *Replica
+	released bool
+}
+
+// Park implements env.Task. Callers park again after a spurious wake-up, and get the error then.
+func (t *requestTask) Park(label string, d time.Duration) error {
+	if t.released || t.r.unavailable() {
+		t.released = true
+		return t.Err()
+	}
+	a := &t.r.availability
+	a.parked = append(a.parked, t.Task)
+	err := t.Task.Park(label, d)
+	i := slices.Index(a.parked, t.Task)
+	a.parked = slices.Delete(a.parked, i, i+1)
+	return err
+}
+
+// Err implements env.Task.
+func (t *requestTask) Err() error {
+	if err := t.Task.Err(); err != nil || !t.released {
+		return err
+	}
+	return errUnavailable
+}
