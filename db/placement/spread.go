@@ -53,7 +53,7 @@ func (v *view) chooseEmptiestHolder(d *Decision) {
 	best := v.c.find(d.LeaseTo)
 	for i := range v.replicas {
 		r := &v.replicas[i]
-		if r.id == v.r.Leaseholder || !r.canLead() || v.standing(v.replicas, r.id).compare(current) > 0 {
+		if r.id == v.r.Leaseholder || !v.mayReceiveLease(r) || v.standing(v.replicas, r.id).compare(current) > 0 {
 			continue
 		}
 		if held[r.store][Leases] < held[best][Leases] {

@@ -120,6 +120,7 @@ func (a *allocator) begin(host queueHost, interval time.Duration) {
 	a.replicas.init(a.p, host, "store: replicate queue", interval, replicatePatience, &replicateWork{allocator: a, halfDone: map[kv.RangeID]sighting{}})
 	a.replicas.width, a.replicas.urgent = int(a.p.Knob(&knobRepairs)), urgency(placement.Rebalance)+1
 	a.leases.init(a.p, host, "store: lease queue", interval, leasePatience, &leaseWork{a})
+	a.leases.width, a.leases.urgent = a.replicas.width, shedUrgency
 	a.events = placementEvents{a: a, host: host}
 }
 
