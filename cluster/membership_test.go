@@ -147,10 +147,11 @@ func TestDrainHandsOverStopDoesNot(t *testing.T) {
 // A lease that a node wanted to hand over when it was cut off is in force after that, though nobody
 // serves under it, and others would have to wait until it is over: who drains hands it over as well.
 func TestDrainHandsOverWhatWasRevoked(t *testing.T) {
-	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{"liveness.expiry": int64(20 * time.Second)}}) // n1's epoch outlasts the cut
+	// n1's epoch outlasts the cut: it does not expire, and no leader has a reason to contest it.
+	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{"liveness.expiry": int64(20 * time.Second), "rpc.ping_timeout": int64(20 * time.Second)}})
 	defer s.Close()
 	c := cluster.New(s, cluster.Config{Topology: cluster.Uniform(regions, 1, 1, 1), MaxOffset: 500 * time.Millisecond, Network: network.Config{Decode: true}})
-	p, err := nemesis.ParsePlan(`at probe "replica: lease revoked, before transfer" n1 #1 partition isolate n1 for 5s`)
+	p, err := nemesis.ParsePlan(`at probe "replica: lease revoked, before transfer" n1 #1 partition isolate n1 for 5s mode=hold`)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,7 +43,7 @@
 // which the node has served under the lower one: the version is a reading of a clock that
 // had taken in the writer's, which was past the expiration, or, at a restart, past all
 // that the earlier incarnation's clock had given out. A lease that follows one of a lower
-// epoch therefore begins above that version. A node that resigns a contested epoch waits
+// epoch therefore begins above that version. A node that resigns its epoch waits
 // for its clock as it would after a restart.
 //
 // Whether a node that is not live is dead, and one that is back to be relied on, is for

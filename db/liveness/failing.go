@@ -31,9 +31,10 @@ func (r resignation) mayEnd(epoch int64, now hlc.Timestamp) bool {
 	return r.epoch == epoch && r.bound.Less(now)
 }
 
-// resign stops serving under a contested epoch, and schedules the heartbeat that begins the next one.
+// Resign stops serving under the node's epoch, and schedules the heartbeat that begins the next one.
 // Like a restart, it waits only until the clock has passed its bound, and not for the expiration.
-func (l *Liveness) resign(epoch int64) {
+func (l *Liveness) Resign() {
+	epoch := l.Record(l.self).Epoch
 	if l.cfg.ClockBound == nil || epoch <= l.resigned.epoch {
 		return
 	}

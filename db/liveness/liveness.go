@@ -34,8 +34,8 @@ type Config struct {
 	// ClockBound returns a timestamp above all that the node has served. If it is nil, a contested
 	// epoch lasts until it expires.
 	ClockBound func() hlc.Timestamp
-	// CheckHealth returns an error if the node is unable to serve. It may be nil.
-	CheckHealth func() error
+	// Deaf reports whether the node receives no messages. It may be nil.
+	Deaf func() bool
 }
 
 // Liveness is one incarnation's view of who is alive, and its own place in it.

@@ -169,7 +169,7 @@ func (l *Liveness) learn(s Seen) {
 		l.held = holding{}
 	}
 	if s.NodeID == l.self && s.Contested {
-		l.resign(s.Epoch)
+		l.Resign()
 	}
 	if isLive && !wasLive {
 		for _, f := range l.onLive {

@@ -2,7 +2,7 @@ package replica
 
 import "time"
 
-// Health is what a store and its replicas tell each other about their disk and their node. It
+// Health is the state of the disk and the node, shared by a store and its replicas. It
 // affects only availability and latency.
 type Health struct {
 	// Stalled is set while the disk completes no sync.
@@ -13,7 +13,7 @@ type Health struct {
 	Appends AppendTimes
 }
 
-func (h *Health) inDoubt() bool { return h.InDoubt != nil && h.InDoubt() }
+func (h *Health) inDoubt() bool { return h.Stalled || h.InDoubt != nil && h.InDoubt() }
 
 // AppendTimes compares the log writes of leaders with those of their followers.
 type AppendTimes struct {

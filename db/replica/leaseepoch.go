@@ -33,7 +33,9 @@ import (
 // expiration by his own clock, and the second cannot have seen the epoch ended before the
 // expiration has passed by the clock of whoever ended it. What liveness needs to be
 // written, the index and the records themselves, has leases that end by themselves: who
-// could end the epoch of whoever holds the records? leasekind.go covers failing heartbeats.
+// could end the epoch of whoever holds the records?
+//
+// leasekind.go covers the time during which heartbeats fail.
 
 // Epochs is what a replica asks of its node's liveness, which see.
 type Epochs interface {

@@ -52,7 +52,7 @@ func (r *Replica) tickAvailability() {
 	}
 }
 
-// StallChanged tells r that Health.Stalled has changed. Quiesced replicas need the call too.
+// StallChanged notifies r that Health.Stalled has changed. Quiesced replicas need the call too.
 func (r *Replica) StallChanged() {
 	defer r.exit(r.enter())
 	switch {

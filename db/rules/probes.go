@@ -49,7 +49,7 @@ const (
 	QuiescedWithEpochLease env.Probe = Prefix + "quiesced with an epoch-based lease"
 	StoreStalled           env.Probe = Prefix + "store stalled"
 	RefusedWithoutQuorum   env.Probe = Prefix + "request refused without a quorum"
-	EpochResigned          env.Probe = Prefix + "contested epoch resigned"
+	EpochResigned          env.Probe = Prefix + "epoch resigned"
 	LeaseKindChanged       env.Probe = Prefix + "kind of lease changed"
 	CampaignWithdrawn      env.Probe = Prefix + "campaign withdrawn for a rival"
 	SlowStoreShedLease     env.Probe = Prefix + "lease moved off a slow store"

@@ -99,7 +99,7 @@ var table = []Rule{
 	{"An idle range with an epoch-based lease costs nothing", QuiescedWithEpochLease},
 	{"A stalled store refuses requests and gives up its leaderships", StoreStalled},
 	{"A leaseholder without a quorum holds no requests", RefusedWithoutQuorum},
-	{"A node ends its contested epoch once its clock has passed all that it served", EpochResigned},
+	{"A node ends its own epoch only once its clock has passed all that it served", EpochResigned},
 	{"A node whose heartbeats fail uses expiration-based leases, and a change of kind never shortens a lease", LeaseKindChanged},
 	{"Of two replicas that campaign at once, one withdraws", CampaignWithdrawn},
 	{"A store that is far slower than its peers sheds its leases", SlowStoreShedLease},

@@ -105,10 +105,15 @@ func (s *Server) giveLease(t env.Task, r *replica.Replica) {
 	}
 }
 
-// others calls fn for each other replica whose node lives and is to stay, until it returns true.
+// others calls fn for each replica on another node that is live and not draining, until it returns
+// true. It skips offline stores.
 func (s *Server) others(r *replica.Replica, fn func(d kv.ReplicaDescriptor) bool) {
 	for _, d := range r.Desc().Replicas {
-		if d.NodeID != s.cfg.NodeID && (*transport)(s).Live(d.NodeID) && !s.liveness.Record(d.NodeID).Draining && fn(d) {
+		if known, ok := s.stores.known[d.StoreID]; ok && isOffline(known.StoreDescriptor) {
+			continue
+		}
+		stays := d.NodeID != s.cfg.NodeID && (*transport)(s).Live(d.NodeID) && !s.liveness.Record(d.NodeID).Draining
+		if stays && fn(d) {
 			return
 		}
 	}

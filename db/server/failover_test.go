@@ -93,11 +93,11 @@ func TestStalledDiskFailsOver(t *testing.T) {
 				}
 				return true
 			})
-			w.afterHeartbeat(2)
+			w.afterHeartbeat(c.stalled) // its SQL sessions need them
 			w.wantProbes(rules.StoreStalled)
 
 			stall.Heal()
-			w.afterHeartbeat(c.stalled)
+			w.lease(2, c.stalled)
 		})
 	}
 }
@@ -116,6 +116,8 @@ func TestStalledStoreReleasesRequests(t *testing.T) {
 		t.Errorf("the read returned %v, want a refusal", err)
 	}
 	w.until(time.Millisecond, "a new request is held", w.sendAt(1, &kv.RequestLeaseRequest{Key: dialogueKey("a")}).Ready)
+	w.writeWithin(2500*time.Millisecond, 5, "a") // before the epoch would expire
+	w.wantProbes(rules.EpochResigned)
 }
 
 func TestStalledFollowersAreNoQuorum(t *testing.T) {

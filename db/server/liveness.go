@@ -1,8 +1,6 @@
 package server
 
 import (
-	"errors"
-
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/liveness"
@@ -15,23 +13,12 @@ import (
 func (s *Server) startLiveness() {
 	s.liveness = liveness.New(liveness.Config{
 		Env: s.env, Clock: s.clock, DB: s.db, NodeID: s.cfg.NodeID, Gossip: s.gossip, Decommissioned: s.decommissioned,
-		ClockBound: func() hlc.Timestamp { return s.clockBound }, CheckHealth: s.checkHealth,
+		ClockBound: func() hlc.Timestamp { return s.clockBound }, Deaf: s.rpc.Deaf,
 	})
 	s.eachStore(func(st *store.Store) { st.SetEpochs(s.liveness) })
 	s.liveness.OnLive(func(n kv.NodeID) { s.eachStore(func(st *store.Store) { st.WakeFor(n) }) })
 	s.liveness.Start()
 	s.env.Go("server: store health", s.watchStores)
-}
-
-// checkHealth returns an error if a heartbeat would extend leases under which the node cannot serve.
-func (s *Server) checkHealth() error {
-	switch {
-	case s.rpc.Deaf():
-		return errors.New("the node receives no messages")
-	case len(s.disks) == 1 && s.disks[0].store.Stalled(): // with several disks, no lease is epoch-based
-		return errors.New("the disk has stalled")
-	}
-	return nil
 }
 
 // epochs is a server in its role as lease.Epochs.

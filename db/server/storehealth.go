@@ -17,6 +17,8 @@ const healthCheckEvery = time.Second
 func isSlow(d *gossip.StoreDescriptor) bool { return slices.Contains(d.Attributes, slowAttribute) }
 
 // watchStores gossips a store's descriptor when the store stalls, becomes slow or recovers.
+// A stall also ends the node's epoch, and with it the store's leases. Heartbeats continue, because
+// the SQL sessions of the node need them.
 func (s *Server) watchStores(t env.Task) {
 	var links linkMonitor
 	var trips []roundTrip
@@ -34,6 +36,9 @@ func (s *Server) watchStores(t env.Task) {
 				continue
 			}
 			s.env.Log("server: s%d: stalled: %t, slow disk: %t, slow links: %t", d.id, stalled, d.store.Slow(), links.slow(now))
+			if stalled && !d.stalled && len(s.disks) == 1 { // with several disks, no lease is epoch-based
+				s.liveness.Resign()
+			}
 			d.stalled, d.slow = stalled, slow
 			s.publishStore(d, d.capacity())
 		}

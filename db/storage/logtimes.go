@@ -2,7 +2,7 @@ package storage
 
 import "time"
 
-// LogTimes says how long the write-ahead log waits for the disk. A round writes the queued records
+// LogTimes records how long the write-ahead log waits for the disk. A round writes the queued records
 // and syncs them. Write stalls for compaction do not count.
 type LogTimes struct {
 	Rounds  int64         // that have completed

@@ -59,7 +59,7 @@ func (m *diskMonitor) tick() {
 	m.previous = times
 }
 
-// checkStall tells the replicas when the disk stalls or recovers.
+// checkStall notifies the replicas when the disk stalls or recovers.
 func (m *diskMonitor) checkStall(times storage.LogTimes) {
 	// The previous tick must have seen the same sync, since a pause of the process makes any sync long.
 	stalled := times.Pending >= StallTimeout && m.previous.Pending > 0 && m.previous.Rounds == times.Rounds
