@@ -50,5 +50,6 @@
 //
 // Each kind has one definition (kinds.go), in the file of its family: process.go, network.go,
 // clocks.go, disks.go, ranges.go, membership.go, operations.go, upgrade.go, scheduler.go and races.go. Strategies
-// such as ambush.go combine kinds into patterns, and need not know of a new one.
+// such as ambush.go combine kinds into the patterns of a storm, and need not know of a new one.
+// shapes.go has the three shapes of drawn plans, which share the draws of catalogue.go.
 package nemesis

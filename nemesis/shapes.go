@@ -43,12 +43,14 @@ func (s PlanShape) Draw(rng *rand.Rand, b Bounds) *Plan {
 // DrawExtended is like Draw, but treats the window as that of a storm, and adds the time that the
 // shape needs. It returns the new end of the window.
 func (s PlanShape) DrawExtended(rng *rand.Rand, b Bounds) (*Plan, time.Duration) {
-	const lastingTime, turns, maxTurnsTime = 2 * time.Minute, 5, 3 * time.Minute
+	// An idle minute costs less in a small cluster, which therefore gets more faults.
+	const lastingTime, maxTurns, nodeTime = 2 * time.Minute, 10, 20 * time.Minute
 	stormEnd := b.To
 	switch s {
 	case OneAtATime:
 		turn := turnLength(b.Failover)
-		b.To = max(b.To, b.givenEnd()+turn*min(turns, max(1, maxTurnsTime/turn)))
+		affordable := nodeTime / time.Duration(max(len(b.Model.Topology.Nodes), 1)) / turn
+		b.To = max(b.To, b.givenEnd()+turn*min(maxTurns, max(1, affordable)))
 	case Lasting:
 		b.To += max(min(lastingTime, 12*b.Failover), 3*b.Failover).Truncate(time.Millisecond)
 	}
@@ -110,7 +112,7 @@ type oneAtATime struct{ *catalogue }
 
 // turnLength returns the time of one fault of the shape OneAtATime and of the calm after it.
 func turnLength(failover time.Duration) time.Duration {
-	return max(failover*9/4, time.Second).Truncate(time.Millisecond)
+	return max(failover*2, time.Second).Truncate(time.Millisecond)
 }
 
 func (s oneAtATime) draw() *Plan {

@@ -160,9 +160,11 @@ func (r *Resolved) drawPlan(c *spec.Resolved, probes []env.Probe) {
 	if added := c.Healed - r.Healed; added > 0 {
 		from := s.Faults.To
 		if c.Shape == nemesis.OneAtATime { // it has fewer outages than a storm, and so more requests
-			from = (s.Faults.From + s.Faults.To) / 2
+			from = s.Faults.From + (s.Faults.To-s.Faults.From)/8
 		}
-		s.Pace.Lull = []Duration{from, c.Scenario.Faults.To}
+		if len(s.Pace.Lull) == 0 {
+			s.Pace.Lull = []Duration{from, c.Scenario.Faults.To}
+		}
 		s.Faults.To, s.Duration = c.Scenario.Faults.To, c.Scenario.Duration
 		r.Healed, r.Duration = c.Healed, r.Duration+added
 	}

@@ -30,10 +30,10 @@ func (r *Resolved) drawShape(b nemesis.Bounds) nemesis.PlanShape {
 	if !fits || f.Races > 0 || upgrades {
 		return nemesis.Storm
 	}
-	switch n := r.Stream(r.salt + "shape").IntN(10); {
-	case n < 3:
+	switch n := r.Stream(r.salt + "shape").IntN(20); {
+	case n < 7:
 		return nemesis.OneAtATime
-	case n < 5:
+	case n < 10:
 		return nemesis.Lasting
 	}
 	return nemesis.Storm
