@@ -22,7 +22,7 @@ type WaitingTask struct {
 }
 
 // maxWaitingFrames limits the stack of a WaitingTask.
-const maxWaitingFrames = 32
+const maxWaitingFrames = 40
 
 // WaitingTasks returns the parked tasks of all machines, each machine's oldest first. It must be
 // called between events, and does not change the run.
