@@ -62,8 +62,8 @@ func (x *run) unprovoked(r *Result) checker.Verdict {
 	return v
 }
 
-// provoked reports whether a fault explains a node's exit: its disk failed, was corrupt or was full,
-// or clocks were too far apart.
+// provoked reports whether a fault explains a node's exit: it broke, corrupted or filled the node's
+// disk, or moved clocks too far apart. A small disk is no fault, since the database itself fills it.
 func (x *run) provoked(node, why string, happened *nemesis.Plan) bool {
 	hit := func(explains func(nemesis.Kind) bool) bool {
 		return slices.ContainsFunc(happened.Faults, func(f nemesis.Fault) bool {
@@ -76,8 +76,7 @@ func (x *run) provoked(node, why string, happened *nemesis.Plan) bool {
 	case strings.Contains(why, syscall.EIO.Error()):
 		return hit(nemesis.Kind.CausesIOErrors)
 	case strings.Contains(why, syscall.ENOSPC.Error()):
-		i := slices.IndexFunc(x.Topology.All(), func(p nemesis.Place) bool { return p.Name == node })
-		return hit(func(k nemesis.Kind) bool { return k == nemesis.FullDisk }) || x.Scenario.Spec().DiskSizes()[i] > 0
+		return hit(func(k nemesis.Kind) bool { return k == nemesis.FullDisk })
 	case strings.Contains(why, "clock is more than"): // it cannot know whose clock is wrong
 		apart := max(slices.Max(x.Offsets)-slices.Min(x.Offsets), happened.Budget(x.Model()).MaxSkew)
 		return apart*100 > x.MaxOffset*time.Duration(x.Knob("rpc.offset_percent", 80))

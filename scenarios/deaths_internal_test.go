@@ -50,6 +50,7 @@ func TestDeathsHaveCauses(t *testing.T) {
 	} {
 		x, r := happened(t, "calm", nil)
 		clear(x.Offsets)
+		x.Scenario.Topology.Regions[0].Disk = 1 << 20 // a small disk explains nothing
 		x.cluster = &cluster.Cluster{}
 		x.Scenario.Faults.To = Duration(10 * time.Second)
 		plan, err := nemesis.ParsePlan(c.plan)
