@@ -9,7 +9,7 @@ type CheckDoc struct{ Name, Doc string }
 func CheckDocs() []CheckDoc {
 	return []CheckDoc{
 		{"panics", "no code of the system under test panicked"},
-		{"deaths", "no node exited unless its disk failed, was corrupt or was full, or clocks were too far apart"},
+		{"deaths", "no node exited unless a fault broke, corrupted or filled its disk, or clocks were too far apart"},
 		{"versions", "in an upgrade, both builds decode all messages and records that can reach them, versions never decrease, and a migration changes only the form of records"},
 		{"finalization", "the finalization of an upgrade ends after the faults have healed"},
 		{"vacuity", "each kind of operation succeeded"},
