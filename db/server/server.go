@@ -108,7 +108,8 @@ type Server struct {
 	peers     peers
 	rollback  *rollbackGuard // nil without storage.WatermarkKnob
 	stores    stores
-	wanted    *placement.Layout // of all ranges, as gossip says; nil: it has not said so yet
+	layout    *placement.Layout // of all ranges, as gossip says; nil: it has not said so yet
+	wanted    *placement.Layout // layout.Effective()
 	wantedAt  hlc.Timestamp     // the version of that
 	asking    bool              // it reads that, since gossip has not said so
 	follow
