@@ -82,6 +82,7 @@ type Cluster struct {
 	byName  map[string]endpoint // looked up only
 	ranges  []*kv.RangeDescriptor
 	wanted  *placement.Layout   // of all ranges, as anybody knew last
+	placed  *placement.Layout   // caches wanted.Effective()
 	since   hlc.Timestamp       // the version of that
 	wishes  []*wishing          // of operators, taken or not
 	asked   map[asked]*sim.Proc // ranges that nemesis asked for something, and who is at it
@@ -133,7 +134,7 @@ func New(s *sim.Sim, cfg Config) *Cluster {
 		c.clients = append(c.clients, cl)
 		c.byName[p.Name] = cl
 	}
-	c.ranges = layout(c.topo.Nodes, cfg.Splits, &c.cfg.Placement, c.fixtureSplits()...)
+	c.ranges = layout(c.topo.Nodes, cfg.Splits, c.cfg.Placement.Effective(), c.fixtureSplits()...)
 	c.items.ready = cfg.Fixture != nil
 	c.topo.Ranges, c.wanted = len(c.ranges), &c.cfg.Placement
 	if cfg.Upgrade != nil {

@@ -12,7 +12,7 @@ import (
 	"simulacrum/sim/env"
 )
 
-// Placement is what is wanted of all ranges: the newest wish that any living node has heard of.
+// Placement returns the newest configured layout that any running node has known.
 func (c *Cluster) Placement() *placement.Layout {
 	for _, n := range c.nodes {
 		if !n.Running() {
@@ -20,9 +20,19 @@ func (c *Cluster) Placement() *placement.Layout {
 		}
 		if w, at := n.operated().Wanted(); w != nil && c.since.Less(at) {
 			c.wanted, c.since = w, at
+			c.placed = nil
 		}
 	}
 	return c.wanted
+}
+
+// EffectivePlacement returns Placement with the configs that follow from it for the system ranges.
+func (c *Cluster) EffectivePlacement() *placement.Layout {
+	configured := c.Placement()
+	if c.placed == nil {
+		c.placed = configured.Effective()
+	}
+	return c.placed
 }
 
 // wishing is a wish that somebody is to take.

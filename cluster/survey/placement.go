@@ -34,7 +34,7 @@ func (s *Survey) judge(d *kv.RangeDescriptor, holder kv.NodeID, m *Moment) {
 			alive++
 		}
 	}
-	if alive < min(s.c.Placement().For(d.StartKey).NumVoters(), s.members()) {
+	if alive < min(s.c.EffectivePlacement().For(d.StartKey).NumVoters(), s.members()) {
 		m.Lacking++
 	}
 	if s.noQuorum(d) != "" {
@@ -126,7 +126,7 @@ func (s *Survey) Placement(bound time.Duration) checker.Verdict {
 		v.Valid, v.Summary = checker.Vacuous, "no range was sampled after healing"
 	default:
 		v.Counts = append(v.Counts, checker.Count{Name: "slowest (ms)", N: slowest.Milliseconds()})
-		wishes := s.c.Placement().Configs()
+		wishes := s.c.EffectivePlacement().Configs()
 		var copies []string
 		for _, w := range wishes {
 			if n := fmt.Sprint(w.Replicas); !slices.Contains(copies, n) {

@@ -51,10 +51,10 @@ func (s *Survey) misplaced(d *kv.RangeDescriptor, holder kv.NodeID) string {
 			living = append(living, n)
 		}
 	}
-	if k := s.c.Placement().Boundary(d.Span()); k != nil {
+	if k := s.c.EffectivePlacement().Boundary(d.Span()); k != nil {
 		return fmt.Sprintf("its keys from %s on have another placement, but it is not split there", k)
 	}
-	wish := s.c.Placement().For(d.StartKey)
+	wish := s.c.EffectivePlacement().For(d.StartKey)
 	want := min(wish.NumVoters(), len(living))
 	if want < wish.NumVoters() && want > 3 && want%2 == 0 {
 		want-- // one more survives no more
@@ -155,7 +155,7 @@ func (s *Survey) idle(node int) time.Duration {
 func (s *Survey) relieved(by *cluster.Node) *cluster.Node {
 	now := s.Moments[len(s.Moments)-1]
 	for _, leaf := range s.Tree {
-		wish := s.c.Placement().For(leaf.Desc.StartKey)
+		wish := s.c.EffectivePlacement().For(leaf.Desc.StartKey)
 		if len(leaf.Desc.Voters(0)) == 1 && wish.NumVoters() > 2 {
 			continue // it stays where it is until a third node joins
 		}

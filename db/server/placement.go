@@ -103,16 +103,16 @@ func (s *Server) askPlacement() {
 	})
 }
 
-// learnPlacement takes in what is wanted.
+// learnPlacement stores a layout that gossip has delivered.
 func (s *Server) learnPlacement(x gossip.Info) {
 	l, err := placement.ParseLayout(string(x.Value))
 	if err != nil {
 		s.env.Log("server: %s: %v", x.Key, err)
 		return
 	}
-	s.wanted, s.wantedAt = l, x.Version
+	s.layout, s.wantedAt = l, x.Version
+	s.wanted = l.Effective()
 }
 
-// Wanted is what is wanted of all ranges, as far as this node has heard, and since when; nil if
-// it has heard nothing.
-func (s *Server) Wanted() (*placement.Layout, hlc.Timestamp) { return s.wanted, s.wantedAt }
+// Wanted returns the newest configured layout that this node knows, or nil, and its version.
+func (s *Server) Wanted() (*placement.Layout, hlc.Timestamp) { return s.layout, s.wantedAt }
