@@ -373,13 +373,49 @@ func NewQuery(e *ddl.Statement, q *tree.Select, uses []catalog.ID) (v *catalog.V
 			err = sqlstate.New(sqlstate.UndefinedParameter, "placeholders cannot be used inside a view definition")
 		}
 	})
+	if err != nil {
+		return nil, err
+	}
 	sqltext.QualifyTables(e.Catalog, q)
 	v = &catalog.View{Query: tree.String(q), DependsOn: uses, Postgres: e.Session.Postgres, Known: map[catalog.ID]catalog.ColumnID{}}
 	// Known keeps a * in the query from including columns that are added later.
 	for _, id := range uses {
-		if t, err := e.Catalog.TableByID(id); err == nil {
-			v.Known[id] = t.NextColumn
+		t, err := e.Catalog.TableByID(id)
+		if err != nil { // it is a type or a routine
+			continue
+		}
+		v.Known[id], err = firstUnknownColumn(e, t)
+		if err != nil {
+			return nil, err
 		}
 	}
-	return v, err
+	return v, nil
+}
+
+// firstUnknownColumn returns the ID that separates the public columns of a table from those that
+// become public later. A column that a job is adding already has its ID. If a newer column has
+// overtaken it, there is no such ID until the job ends, and firstUnknownColumn fails.
+func firstUnknownColumn(e *ddl.Statement, t *catalog.Table) (catalog.ColumnID, error) {
+	if !slices.ContainsFunc(t.Columns, func(c catalog.Column) bool { return c.Job != 0 }) {
+		return t.NextColumn, nil
+	}
+	first := catalog.ColumnID(1)
+	for _, c := range t.Columns {
+		if c.State == catalog.Public {
+			first = max(first, c.ID+1)
+		}
+	}
+	for _, c := range t.Columns {
+		if c.State == catalog.Public || c.Job == 0 || c.ID >= first {
+			continue
+		}
+		job, err := records.ReadJob(e.Task, e.Txn, c.Job)
+		if err != nil {
+			return 0, err
+		}
+		if job != nil && !job.Back {
+			return 0, tabledesc.CheckNoColumnJob(t)
+		}
+	}
+	return first, nil
 }
