@@ -107,13 +107,14 @@ func (e *Engine) Compact(t env.Task) error {
 	return e.await(t, func() bool { return !e.wantAll })
 }
 
-// Reclaim has what was deleted by ranges leave the disk soon. By themselves such deletions wait
+// Reclaim starts the compactions that free the space of deleted data. Otherwise deletions wait
 // in the memtable and in level 0 until enough is written, which may be never.
 func (e *Engine) Reclaim() {
 	if !e.mem.empty() {
 		e.rotate()
 	}
 	e.reclaims, e.draining = true, true
+	e.trial.allowed = true
 	e.lookForCompactions()
 }
 
@@ -129,7 +130,10 @@ func (e *Engine) runCompaction(t env.Task) {
 	for !e.closing {
 		e.spaceNeeded = 0
 		job, ok := e.pick()
-		if !ok || !e.fits(job) {
+		if ok && !e.fits(job) {
+			ok = e.beginTrial()
+		}
+		if !ok {
 			e.wantAll, e.compacting = false, false
 			e.endStall()
 			e.announce()
@@ -139,7 +143,9 @@ func (e *Engine) runCompaction(t env.Task) {
 			continue
 		}
 		e.compacting = true
-		if err := e.compact(t, job); err != nil && !errors.Is(err, errNoSpace) && !IsDamage(err) {
+		err := e.compact(t, job)
+		e.trial.end(err)
+		if err != nil && !errors.Is(err, errNoSpace) && !IsDamage(err) {
 			e.env.Fatal(err)
 		}
 		e.endStall()
@@ -243,8 +249,8 @@ func (e *Engine) pickLeveled() (mergeJob, bool) {
 		return pickInto(s, 0, s.levels[0]), true
 	}
 	if e.reclaims {
-		if slices.ContainsFunc(s.levels[0], func(t *table) bool { return t.rangeDels > 0 }) {
-			return pickInto(s, 0, s.levels[0]), true
+		if job, ok := e.pickDeletions(); ok {
+			return job, true
 		}
 		e.reclaims = len(s.mems) > 1 // they may be on their way
 	}

@@ -63,7 +63,8 @@
 // nearly full disk it follows the leveled rules, which need less space.
 //
 // A compaction leaves space for the log, the flushes and a recovery. It does not start unless its
-// output is likely to fit, and removes its output if the free space falls to that reserve.
+// output is likely to fit, and removes its output if the free space falls to that reserve. After
+// Reclaim, larger compactions are tried too, since most of their input may be deleted.
 //
 // While level 0 is over its limit and a compaction is running, each log sync waits for it, at most
 // storage.stall.max, and the rate limit is lifted.

@@ -68,6 +68,7 @@ type Engine struct {
 	switched     bool  // CURRENT may name a manifest that this engine wrote
 	spaceNeeded  int64 // by the compaction that did not fit on the disk
 	shortage     shortage
+	trial        trial
 	damage       []*Damage // in the order of discovery
 	prefetches   bool
 	boundaries   BoundaryFilter // may be nil

@@ -10,7 +10,7 @@ var errNoSpace = errors.New("storage: no space for the output of a compaction")
 // flush or the manifest ends the process, and its recovery rewrites the log as tables and writes a
 // new manifest before it removes any file.
 func (e *Engine) reservedSpace() int64 {
-	return 2*e.Metrics().MemtableBytes + 2*e.manifest.size
+	return 2*e.MemtableBytes() + 2*e.manifest.size + e.trial.reserve
 }
 
 // hasSpace reports whether the disk has n free bytes. It returns true if the free space is unknown.
