@@ -135,11 +135,13 @@ func (w *Watcher) Goals() []Goal {
 // Reached reports whether all replicas of all ranges live and have come as far as a range
 // had when the goals were set. A range that is written to without pause (the first one,
 // where each node says that it is alive, when its log is slow) may not be at one index
-// on all replicas at any moment.
+// on all replicas at any moment. Replicas on nearly full disks may stay behind.
 func (w *Watcher) Reached(goals []Goal) bool {
 	for _, desc := range w.Ranges() {
 		i := slices.IndexFunc(goals, func(g Goal) bool { return g.Range == desc.RangeID })
-		if !w.visitStaying(desc, func(r cluster.Replica) bool {
+		withSpace := *desc
+		withSpace.Replicas = w.replicasWithSpace(desc)
+		if !w.visitStaying(&withSpace, func(r cluster.Replica) bool {
 			return r != nil && (i < 0 || r.State().AppliedIndex >= goals[i].Index)
 		}) {
 			return false

@@ -53,6 +53,12 @@ func With(tb testing.TB, nodes int, knobs map[string]int64) *World {
 	return start(tb, cluster.Uniform([]string{"us-east"}, nodes, 1, 1), knobs, kv.IsolationPolicy{})
 }
 
+// WithDisks is With for nodes whose disks have the given sizes in bytes.
+func WithDisks(tb testing.TB, sizes []int64, knobs map[string]int64) *World {
+	tb.Helper()
+	return startCluster(tb, cluster.Config{Topology: cluster.Uniform([]string{"us-east"}, len(sizes), 1, 1), DiskSizes: sizes}, knobs)
+}
+
 // ReadCommitted is New for a cluster that honors isolation levels, with READ COMMITTED as the default.
 func ReadCommitted(tb testing.TB, nodes int) *World { return ReadCommittedWith(tb, nodes, nil) }
 

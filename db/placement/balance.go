@@ -235,3 +235,8 @@ func (c *Cluster) Imbalance(d Dimension) int64 {
 
 // Mean is the mean amount of a dimension over the stores that are balanced.
 func (c *Cluster) Mean(d Dimension) int64 { return c.balance.bands[d].mean }
+
+// MustShed reports whether a store's disk is so full that replicas should leave it.
+func (s *Settings) MustShed(st *Store) bool {
+	return st.Status.balanced() && st.Capacity > 0 && st.Used > share(st.Capacity, s.FullRebalance)
+}

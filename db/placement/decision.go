@@ -228,3 +228,6 @@ func (r *Reason) text(a Action) string {
 func millis(nanos int64) string {
 	return fmt.Sprintf("%d.%d ms", nanos/1_000_000, nanos/100_000%10)
 }
+
+// FreesDisk reports whether the decision moves a replica away from a nearly full disk.
+func (d Decision) FreesDisk() bool { return d.Reason.Cause == Uneven && d.Reason.Dimension == Bytes }

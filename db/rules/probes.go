@@ -109,6 +109,8 @@ const (
 	RepairsRunConcurrently    env.Probe = Prefix + "urgent queue work runs concurrently"
 	ColocationPostponed       env.Probe = Prefix + "colocation for a merge postponed"
 	MovedForDiskSpace         env.Probe = Prefix + "replica moved for disk space"
+	WriteRefusedForSpace      env.Probe = Prefix + "write refused for disk space"
+	FollowerPausedForSpace    env.Probe = Prefix + "follower paused for disk space"
 	SpaceReclaimed            env.Probe = Prefix + "space of a removed replica reclaimed"
 	PlacementConfigReplaced   env.Probe = Prefix + "placement configuration replaced"
 	MovedBySpanConfig         env.Probe = Prefix + "moved under a span configuration"

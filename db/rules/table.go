@@ -173,6 +173,8 @@ var table = []Rule{
 	{"Replicas move to a neighbour for a merge only if that neighbour stays in place", ColocationPostponed},
 	{"A nearly full disk sheds replicas regardless of balance and diversity, and gets none until it has space", MovedForDiskSpace},
 	{"The space of a removed replica on such a disk is reclaimed at once", SpaceReclaimed},
+	{"A range refuses writes of user data unless a quorum of its voters has disk space", WriteRefusedForSpace},
+	{"A follower on a nearly full disk takes no entries while a quorum has more space", FollowerPausedForSpace},
 	{"All stores use the latest placement configuration, and move nothing before they receive it", PlacementConfigReplaced},
 	{"A range is placed by the span configuration of its start key", MovedBySpanConfig},
 	{"A range splits at the boundary of a span configuration, even if it is small or quiesced", "store: range divided, since it is placed by parts"},

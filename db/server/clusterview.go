@@ -16,6 +16,8 @@ type stores struct {
 	ids   []kv.StoreID // ascending
 	known map[kv.StoreID]statement
 	trips []placement.RoundTrip // between regions, by what is known; nil: to be found out
+	// reserve follows from the knobs of this node, and is assumed for all stores.
+	reserve store.SpaceReserve
 }
 
 // statement is what a store said, and when.
@@ -68,7 +70,7 @@ func (v *clusterView) Stores(now hlc.Timestamp) []placement.Store {
 		}
 		c := &d.Capacity
 		all = append(all, placement.Store{ID: id, Node: d.NodeID, Locality: node.Locality, Attributes: slices.Concat(node.Attributes, d.Attributes),
-			Capacity: c.Room(), Used: c.Used, Ranges: c.Ranges, Leases: c.Leases, Load: c.Load, Status: status})
+			Capacity: v.stores.usableCapacity(c), Used: c.Used, Ranges: c.Ranges, Leases: c.Leases, Load: c.Load, Status: status})
 	}
 	return all
 }

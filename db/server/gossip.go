@@ -14,6 +14,7 @@ import (
 
 // startGossip has the node tell others of itself, and learn of them.
 func (s *Server) startGossip() {
+	s.stores.reserve = store.NewSpaceReserve(s.env)
 	s.gossip = gossip.New(gossip.Config{
 		Env: s.env, RPC: s.rpc, Clock: s.clock, Cluster: s.cfg.Cluster,
 		Self: gossip.NodeDescriptor{NodeID: s.cfg.NodeID, Address: s.env.Name(), Incarnation: s.incarnation,

@@ -263,7 +263,7 @@ func (a *allocator) lead(t env.Task, r *placement.Range) (bool, error) {
 // on the source, a quarter goes in the time in which all are looked at, and no more than
 // one in as many as there are stores, since others may have a surplus for the same target.
 func (a *allocator) hesitates(d placement.Decision) bool {
-	if d.Reason.Cause != placement.Uneven {
+	if d.Reason.Cause != placement.Uneven || d.FreesDisk() { // a filling disk cannot wait
 		return false
 	}
 	n := int64(1)

@@ -91,7 +91,11 @@ func (e *placementEvents) tick() {
 		return
 	}
 	e.next = now + eventCheckInterval
-	if status := e.storeStatuses(); layout != e.layout || status != e.status {
+	status, mustShed := e.storeStatuses()
+	if mustShed {
+		e.allUntil = now + eventWindow
+	}
+	if layout != e.layout || status != e.status {
 		e.layout, e.status = layout, status
 		e.allUntil, e.remaining = now+eventWindow, e.host.count()
 	}
@@ -110,22 +114,26 @@ func (e *placementEvents) tick() {
 	}
 }
 
-// storeStatuses returns a hash of the known stores and their statuses.
-func (e *placementEvents) storeStatuses() uint64 {
-	h := uint64(offset64)
+// storeStatuses returns a hash of the known stores and their statuses, and reports whether any must
+// shed replicas for lack of space.
+func (e *placementEvents) storeStatuses() (h uint64, mustShed bool) {
+	h = offset64
 	for _, s := range e.a.withDead(e.a.world.Stores(e.a.clock.Now())) {
 		h = (h ^ (uint64(s.ID)<<8 | uint64(s.Status))) * prime64
+		mustShed = mustShed || e.a.set.MustShed(&s)
 	}
-	return h
+	return h, mustShed
 }
 
-// check queues a range if it is misplaced. If balance is set, any possible move counts.
+// check queues a range if it is misplaced or can leave a nearly full disk. If balance is set, any
+// possible move counts.
 func (e *placementEvents) check(id kv.RangeID, balance bool) {
 	_, d, ok := e.a.decide(id, nil)
 	if !ok || d.Action == placement.NoAction && !blocked(d) {
 		return
 	}
-	if forLoad := d.Reason.Cause == placement.Uneven || d.Reason.Cause == placement.FollowsRequests; balance || !forLoad {
+	forLoad := d.Reason.Cause == placement.Uneven || d.Reason.Cause == placement.FollowsRequests
+	if balance || !forLoad || d.FreesDisk() {
 		e.a.replicas.consider(id)
 		e.a.leases.consider(id)
 	}

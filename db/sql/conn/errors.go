@@ -55,6 +55,9 @@ func translateKV(e *kv.Error, committing bool) *sqlstate.Error {
 	if e.Retryable() {
 		return restartError(e.Error())
 	}
+	if e.DiskFull() {
+		return sqlstate.New(sqlstate.DiskFull, "%s", e.Message).WithHint("Add nodes, enlarge the disks, or drop tables.")
+	}
 	switch e.Kind {
 	case kv.Ambiguous:
 		if committing {

@@ -1,0 +1,132 @@
+package conn_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"simulacrum/cluster/sqltest"
+	"simulacrum/db/rules"
+	"simulacrum/db/store"
+	"simulacrum/sim/env"
+)
+
+const (
+	smallDisk = 2 << 20
+	largeDisk = 1 << 30
+	// rowsPerSmallDisk rows of diskFiller take a whole small disk.
+	rowsPerSmallDisk = 128
+)
+
+// diskFiller inserts large rows into a table whose lease starts on n1.
+type diskFiller struct {
+	*testSession
+	rows int
+}
+
+func newDiskFiller(t *testing.T, disks ...int64) *diskFiller {
+	w := sqltest.WithDisks(t, disks, map[string]int64{"gc.ttl": int64(10 * time.Second), "gc.interval": int64(5 * time.Second)})
+	f := &diskFiller{testSession: openSession(t, w, 0)}
+	f.run("CREATE TABLE t (k INT PRIMARY KEY, v STRING)")
+	w.Sleep(5 * time.Second)
+	f.run("ALTER TABLE t EXPERIMENTAL_RELOCATE LEASE VALUES (1, 0)")
+	return f
+}
+
+// insert inserts up to n rows, and returns the first error as text.
+func (f *diskFiller) insert(n int) string {
+	var out, failure strings.Builder
+	task := f.env.Go("client", func(task env.Task) {
+		for ; n > 0 && task.Sleep(100*time.Millisecond) == nil; n-- {
+			f.rows++
+			sql := fmt.Sprintf("INSERT INTO t VALUES (%d, repeat('x', %d))", f.rows, smallDisk/rowsPerSmallDisk)
+			if err := f.conn.Query(task, sql, &printer{&out, nil}); err != nil {
+				fail(&failure, err)
+				return
+			}
+		}
+	})
+	f.await("the inserts end", task.Done)
+	return failure.String()
+}
+
+// await waits for a condition, and fails the test if a node exits.
+func (f *diskFiller) await(what string, done func() bool) {
+	f.t.Helper()
+	for range 90 {
+		f.w.Sim.RunUntil(f.w.Sim.Now().Add(time.Second))
+		for _, n := range f.w.Cluster.Nodes() {
+			if len(n.Deaths()) > 0 {
+				f.t.Fatalf("%s exited: %v", n.Name(), n.Deaths())
+			}
+		}
+		if done() {
+			return
+		}
+	}
+	for _, n := range f.w.Cluster.Nodes() {
+		f.t.Logf("%d bytes used by %s%s", n.Disk().Used(), n.Server().Store(), n.Server().Engine())
+	}
+	f.t.Fatalf("timed out waiting until %s", what)
+}
+
+func (f *diskFiller) allHaveSpace() bool {
+	for _, n := range f.w.Cluster.Nodes() {
+		if n.Server().StoreOf(1).Fullness() != store.HasSpace || n.Disk().Used() > n.Disk().Size()/4 {
+			return false
+		}
+	}
+	return true
+}
+
+func TestFullDisksRefuseWrites(t *testing.T) {
+	for _, c := range []struct {
+		name, free string
+		disks      []int64
+	}{
+		{"one node", "DELETE FROM t WHERE true", []int64{smallDisk}},
+		{"all nodes", "TRUNCATE t", []int64{smallDisk, smallDisk, smallDisk}},
+		{"both followers", "DELETE FROM t WHERE true", []int64{largeDisk, smallDisk, smallDisk}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			f := newDiskFiller(t, c.disks...)
+			for range 20 { // compactions free some space after the first refusals
+				if got := f.insert(rowsPerSmallDisk); !strings.HasPrefix(got, "error 53100") {
+					t.Fatalf("got %q after %d rows, want 53100", got, f.rows)
+				}
+			}
+			f.expect("SELECT k FROM t WHERE k = 1", "k\n  1\n")
+			f.run("CREATE ROLE operator")
+			f.run(c.free)
+			f.await("the space is free", f.allHaveSpace)
+			if got := f.insert(10); got != "" {
+				t.Error(got)
+			}
+		})
+	}
+}
+
+// The other two voters go on when the leaseholder's disk fills.
+func TestOneFullDisk(t *testing.T) {
+	fill := func(t *testing.T, disks ...int64) *diskFiller {
+		f := newDiskFiller(t, disks...)
+		if got := f.insert(rowsPerSmallDisk); got != "" {
+			t.Fatalf("row %d: %s", f.rows, got)
+		}
+		return f
+	}
+	t.Run("with a spare node", func(t *testing.T) {
+		f := fill(t, smallDisk, largeDisk, largeDisk, largeDisk)
+		f.await("n1 has shed the table", func() bool { return f.w.Cluster.Nodes()[0].Server().Store().Capacity().LogicalBytes < smallDisk/16 })
+		f.w.ExpectProbes(rules.MovedForDiskSpace)
+	})
+	t.Run("without one", func(t *testing.T) {
+		f := fill(t, smallDisk, largeDisk, largeDisk)
+		f.w.ExpectProbes(rules.FollowerPausedForSpace)
+		f.run("TRUNCATE t")
+		f.await("the space is free", f.allHaveSpace)
+		f.w.Cluster.Crash("n2")
+		f.run("INSERT INTO t VALUES (0, 'needs n1')")
+	})
+}
