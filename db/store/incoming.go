@@ -24,6 +24,8 @@ type incoming struct {
 	over bool          // it is complete, or dropped
 	// moved is resolved, and another put in its place, when any of these changes.
 	moved *env.Promise[struct{}]
+	// received is the size of all chunks so far.
+	received int64
 }
 
 func (in *incoming) move() {
@@ -121,16 +123,17 @@ func (p *snapshots) turn(t env.Task, of source, c *SnapshotChunk) (*incoming, st
 	return in, ""
 }
 
-// take adds a chunk to what is held in memory, and moves that to the disk if it is too much or,
-// in the end, if the rest is there.
+// take buffers a chunk, and stages the buffer on the disk if it is too large or ends a staged
+// snapshot. It fails if the disk has no space for the buffer.
 func (p *snapshots) take(t env.Task, in *incoming, c *SnapshotChunk) error {
 	in.snap.Chunks = append(in.snap.Chunks, c.Data)
 	p.hold(in, int64(len(c.Data)))
+	in.received += int64(len(c.Data))
+	if !p.s.space.fitsSnapshot(in) {
+		return errors.New("too little room on the disk")
+	}
 	if in.held <= p.memory && (!c.Last || in.snap.Stage == nil) {
 		return nil
-	}
-	if !p.fits(in.held) {
-		return errors.New("too little room on the disk")
 	}
 	if in.snap.Stage == nil {
 		in.snap.Stage = p.s.cfg.Engine.NewStage()
@@ -147,15 +150,6 @@ func (p *snapshots) take(t env.Task, in *incoming, c *SnapshotChunk) error {
 	}
 	p.s.cfg.Env.Probe(probeSnapStaged)
 	return nil
-}
-
-// spare is the part of the disk that snapshots leave free: a twentieth. The copy that one replaces
-// is there until it is installed, and a node whose disk is full dies with all its ranges.
-const spare = 20
-
-func (p *snapshots) fits(n int64) bool {
-	capacity, available, err := p.s.cfg.Engine.Disk()
-	return err != nil || available-n >= capacity/spare
 }
 
 func (p *snapshots) hold(in *incoming, n int64) {

@@ -91,8 +91,8 @@ func (n *Node) health(ranges []*kv.RangeDescriptor) Health {
 	}
 	if space := view.DiskSpace(); space.Needed > space.Available {
 		wait("space on the disk: a compaction needs %d MiB free", space.Needed>>20+1)
-	} else if space.Available < space.Capacity/20 {
-		wait("space on the disk: less than 5 %% is free, so the node takes no new replicas; it exits when the disk is full")
+	} else if view.NearlyFull() {
+		wait("space on the disk: only its reserve is free, so the node takes no new replicas or rows")
 	}
 	for _, id := range slices.Sorted(maps.Keys(n.leaving)) {
 		wait("%s", n.leaving[id])
