@@ -243,7 +243,8 @@ func (s *Scenario) Params() workloads.Params {
 		w.Think = -1
 	}
 	return workloads.Params{Slots: s.Topology.Ranges, Keys: w.Keys, Counters: w.Counters, Hot: w.Hot, HotPercent: w.HotPercent,
-		Think: time.Duration(w.Think), Registers: w.Registers, Increments: w.Increments, Sets: w.Sets, Txn: w.Txn.params(), TPCC: tpcc.Options(w.TPCC), YCSB: ycsb.Options(w.YCSB), Sysbench: sysbench.Options(w.Sysbench), Replay: driver.Replay(w.Replay), Pgbench: w.Pgbench.params(), Preloaded: w.Fixture, OpenLoop: w.openLoop(), Benchmark: s.isBenchmark(),
+		SurviveRegion: s.Topology.Survive == "region",
+		Think:         time.Duration(w.Think), Registers: w.Registers, Increments: w.Increments, Sets: w.Sets, Txn: w.Txn.params(), TPCC: tpcc.Options(w.TPCC), YCSB: ycsb.Options(w.YCSB), Sysbench: sysbench.Options(w.Sysbench), Replay: driver.Replay(w.Replay), Pgbench: w.Pgbench.params(), Preloaded: w.Fixture, OpenLoop: w.openLoop(), Benchmark: s.isBenchmark(),
 		Comparison: w.Comparison, Recording: string(w.Recording), Mix: workloads.Mix{Read: m.Read, Write: m.Write, CAS: m.CAS, Delete: m.Delete, Scan: m.Scan, Reverse: m.Reverse, Batch: m.Batch, Past: m.Past}}
 }
 

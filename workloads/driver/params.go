@@ -46,6 +46,9 @@ type Params struct {
 	Sysbench sysbench.Options
 	// Preloaded is set if the cluster starts with the Fixture of the workload.
 	Preloaded bool
+	// SurviveRegion is set if the tables of "regional-by-row" and "global-tables" must survive the
+	// loss of a region.
+	SurviveRegion bool
 	// Replay is the mixture of "replay".
 	Replay Replay
 	// Pgbench holds the scripts of "pgbench". It is a pointer so that Params stay comparable.

@@ -50,6 +50,9 @@ func (w *regional) Setup(t env.Task, c *driver.Client) error {
 		return err
 	}
 	list := driver.AddRegionsSQL(regions)
+	if w.SurviveRegion && w.WorkloadName != domiciling {
+		list = append(list, "ALTER DATABASE defaultdb SURVIVE REGION FAILURE")
+	}
 	locality := "REGIONAL BY ROW"
 	switch w.WorkloadName {
 	case global:
