@@ -82,7 +82,7 @@ func (n *Node) Call(t env.Task, to string, k *Kind, m env.Message, timeout time.
 	var c *conn
 	if to != n.name {
 		var err error
-		if c, err = n.peer(to).links[k.Class].get(); err != nil {
+		if c, err = n.peer(to).links[k.classOf(m)].get(); err != nil {
 			return nil, &Error{Peer: to, Cause: err}
 		}
 	}
@@ -95,9 +95,12 @@ func (n *Node) Call(t env.Task, to string, k *Kind, m env.Message, timeout time.
 		n.admit(nil, f)
 	} else {
 		c.push(call)
-		call.sent = c.ready
+		call.sent = c.ready && !c.window.delays(f) // only an echo opens a window, so send delays f too
 		if err := c.send(f); err != nil {
 			n.finishCall(call, nil, &Error{Peer: to, Cause: err})
+		}
+		if k.FailFast {
+			n.awaitConnection(t, call)
 		}
 	}
 	return n.await(t, call, to)
@@ -161,7 +164,9 @@ func (n *Node) finishCall(c *call, answer env.Message, err *Error) {
 }
 
 // Send sends a one-way message. It may be lost without notice.
-func (n *Node) Send(to string, k *Kind, m env.Message) {
+func (n *Node) Send(to string, k *Kind, m env.Message) { n.sendOneway(to, k, k.Class, m) }
+
+func (n *Node) sendOneway(to string, k *Kind, class Class, m env.Message) {
 	n.stats.Oneways++
 	n.register(k)
 	if to == n.name {
@@ -175,7 +180,7 @@ func (n *Node) Send(to string, k *Kind, m env.Message) {
 		n.stats.Dropped++
 		return
 	}
-	c, err := n.peer(to).links[k.Class].get()
+	c, err := n.peer(to).links[class].get()
 	if err == nil {
 		err = c.send(f)
 	}

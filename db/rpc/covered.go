@@ -9,7 +9,7 @@ import "time"
 
 // coverable reports whether c can rely on the pings of the system connection.
 func (c *conn) coverable() bool {
-	if c.unconfirmed || c.first != nil || len(c.streams) > 0 {
+	if c.unconfirmed || c.first != nil || len(c.streams) > 0 || c.window.backlogged() {
 		return false
 	}
 	// A system connection that is younger than the last frame on c may lead to a later

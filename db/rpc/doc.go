@@ -18,6 +18,10 @@
 // first ping was answered: what waits for that and is lost was certainly never
 // sent, and no call runs on a node whose clock was not looked at.
 //
+// Small messages that decide liveness and elections can use the system connection instead of
+// their own: see Kind.Urgent and SendUrgent. The other connections between nodes have a window,
+// which keeps bulk data from filling the queue of a slow link.
+//
 // The system connection is pinged every rpc.ping_interval, which measures the peer's clock. On the
 // others any frame counts as a sign of life, and one that has nothing in flight relies on the
 // system connection's pings. A client has no clock, and dials only the classes that it uses.

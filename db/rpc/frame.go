@@ -37,6 +37,12 @@ type Kind struct {
 	// Unblocks, if not nil, reports whether admitted requests may be waiting for this one. Such a
 	// request is exempt from the limit on calls, or the waiters could keep it out for ever.
 	Unblocks func(env.Message) bool
+	// Urgent, if not nil, reports whether a request must not wait behind bulk traffic. It uses the
+	// system connection, and has its own limits at the server. It and its answer must be small.
+	Urgent func(env.Message) bool
+	// FailFast is for callers that have other peers to try. Their calls fail with ErrSilent, and are
+	// not sent, if a new connection is late or the last one has timed out.
+	FailFast bool
 	// Classify, if not nil, returns the probes by which faults can intercept a request and its answer:
 	// see env.Intercepts. An empty one cannot be intercepted.
 	Classify func(request env.Message) (requestKind, answerKind env.Probe)

@@ -12,6 +12,7 @@ type peer struct {
 	name    string
 	links   [NumClasses]*link
 	samples samples
+	replies *window // of the default connection that the peer has dialed; may be nil
 	// isMeasured: it is among the node's measuredPeers.
 	isMeasured bool
 }
@@ -148,6 +149,7 @@ type conn struct {
 	held        []*frame // until ready
 	first, last *call    // that wait for an answer on this connection
 	streams     []*Stream
+	window      *window // nil until ready, and if the connection needs none
 
 	timer   env.Timer
 	ticks   func() // tick, made once
@@ -166,10 +168,13 @@ type conn struct {
 	lastCall     uint64 // the ID of the last frame sent, if that is a request; otherwise 0
 }
 
-// send sends f now, or when the connection stands.
+// send sends f now, or when the connection is established and its window has room.
 func (c *conn) send(f *frame) error {
 	n := c.link.node
 	c.noteSend(f, n.e.Mono())
+	if c.window != nil {
+		return c.window.send(f)
+	}
 	if c.ready {
 		return n.transmit(c.conn, f)
 	}
@@ -211,6 +216,7 @@ func (c *conn) Receive(_ env.Conn, m env.Message) {
 	switch f.typ {
 	case framePong:
 		c.pong(f)
+		c.receiveMark(f.id)
 	case frameResponse:
 		c.unconfirmed = c.unconfirmed && f.id != c.lastCall
 		n.finish(c, f.id, f.payload, nil)
@@ -281,37 +287,22 @@ func (c *conn) end(err error) {
 	}
 }
 
-// stands is called when the first ping was answered: what was held is sent.
+// stands marks the connection as established, after its first pong, and sends the held frames.
 func (c *conn) stands() {
 	n := c.link.node
 	c.ready = true
 	c.link.failures = 0
-	now := n.e.Mono()
-	c.readyAt = now
+	c.readyAt = n.e.Mono()
 	held := c.held
 	c.held = nil
-	for _, f := range held {
-		if c.over {
-			return
+	c.openWindow()
+	if c.window != nil {
+		c.window.queue = held
+		c.window.drain()
+	} else {
+		for _, f := range held {
+			c.release(f)
 		}
-		if f.typ != frameRequest {
-			n.transmit(c.conn, f)
-			continue
-		}
-		call := n.calls.find(f.id)
-		if call == nil || call.conn != c {
-			continue // given up meanwhile, and so never sent
-		}
-		if call.deadline > 0 {
-			if f.timeout = call.deadline - now; f.timeout <= 0 {
-				continue // the caller is about to give up
-			}
-		}
-		if err := n.transmit(c.conn, f); err != nil {
-			n.finishCall(call, nil, &Error{Peer: c.link.peer.name, Cause: err})
-			continue
-		}
-		call.sent = true
 	}
 	if l := c.link; l.broke {
 		l.broke = false
@@ -319,4 +310,33 @@ func (c *conn) stands() {
 			n.onReconnected(l.peer.name, l.class)
 		}
 	}
+}
+
+// release transmits a frame that has waited, and reports whether it did. It skips the request of a
+// call that has ended, which was reported as not sent.
+func (c *conn) release(f *frame) bool {
+	n := c.link.node
+	if c.over {
+		return false
+	}
+	c.sentAt = n.e.Mono()
+	if f.typ != frameRequest {
+		return n.transmit(c.conn, f) == nil
+	}
+	call := n.calls.find(f.id)
+	if call == nil || call.done || call.conn != c {
+		return false
+	}
+	if call.deadline > 0 {
+		f.timeout = call.deadline - n.e.Mono()
+		if f.timeout <= 0 {
+			return false // the caller is about to give up
+		}
+	}
+	if err := n.transmit(c.conn, f); err != nil {
+		n.finishCall(call, nil, &Error{Peer: c.link.peer.name, Cause: err})
+		return false
+	}
+	call.sent = true
+	return true
 }

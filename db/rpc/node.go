@@ -108,12 +108,13 @@ type load struct {
 
 type loadKey struct {
 	kind     uint8
+	urgent   bool
 	unblocks bool
 }
 
 // loadOf returns the load that a request counts toward.
 func (n *Node) loadOf(f *frame) *load {
-	key := loadKey{kind: f.kind}
+	key := loadKey{kind: f.kind, urgent: n.kinds[f.kind].isUrgent(f.payload)}
 	if unblocks := n.kinds[f.kind].Unblocks; unblocks != nil {
 		key.unblocks = unblocks(f.payload)
 	}

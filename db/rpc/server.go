@@ -6,8 +6,8 @@ import (
 	"simulacrum/sim/env"
 )
 
-// server is a Node as the handler of connections that peers made. It keeps nothing
-// about them: a half-open one costs nothing.
+// server is a Node as the handler of connections that peers made. It keeps state only for
+// their streams, and one window for each peer.
 type server Node
 
 // Decode implements env.Handler.
@@ -18,6 +18,9 @@ func (s *server) Decode(b []byte) (env.Message, error) { return (*Node)(s).decod
 func (s *server) Closed(c env.Conn, err error) {
 	if a := s.accepted[c]; a != nil {
 		breakAll(a.streams, c.Peer(), err)
+	}
+	if w := (*Node)(s).windowOf(c); w != nil {
+		s.peers[c.Peer()].replies = nil
 	}
 	if n := (*Node)(s); n.onClosed != nil && !n.stopped {
 		n.onClosed(c.Peer())
@@ -62,6 +65,10 @@ func (s *server) Receive(c env.Conn, m env.Message) {
 			}
 		}
 	case framePing:
+		if f.id&serverMark != 0 {
+			n.receiveEcho(c, f.id)
+			return
+		}
 		n.transmit(c, &frame{typ: framePong, id: f.id, wall: n.e.Wall()})
 	case frameRequest:
 		n.receiveRequest(c, f)

@@ -165,7 +165,7 @@ func (s *Stream) transmit(f *frame) error {
 	case s.dialled != nil:
 		return s.dialled.send(f)
 	case s.served != nil:
-		return s.n.transmit(s.served.conn, f)
+		return s.n.reply(s.served.conn, f)
 	}
 	other := s.local
 	other.coming.Push(f)
