@@ -102,6 +102,9 @@ const (
 	FirstRangeCorrected env.Probe = Prefix + "cached first range replaced from gossip"
 	FirstRangeWoken     env.Probe = Prefix + "idle first range woken for gossip"
 	Redialed            env.Probe = Prefix + "broken connection redialled"
+	BatchProxied        env.Probe = Prefix + "batch served through a proxy"
+	AttemptAbandoned    env.Probe = Prefix + "attempt at a former leaseholder abandoned"
+	RaftBacklogBypassed env.Probe = Prefix + "urgent Raft messages bypassed a backlog"
 
 	// Placement.
 	RemovalRisksQuorum        env.Probe = Prefix + "voter kept for the quorum"

@@ -164,6 +164,9 @@ var table = []Rule{
 	{"The first range is gossiped even while it is idle", FirstRangeWoken},
 	{"An ambiguous result stays ambiguous", "kvclient: outcome of an attempt unknown"},
 	{"A connection that breaks while in use is redialled at once", Redialed},
+	{"A request goes around a broken link, through other replicas", BatchProxied},
+	{"A gateway leaves a silent replica when another has the lease", AttemptAbandoned},
+	{"Heartbeats and votes do not wait behind the log entries of other ranges", RaftBacklogBypassed},
 
 	// Placement.
 	{"A live voter is removed only if an up-to-date quorum remains", RemovalRisksQuorum},

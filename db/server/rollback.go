@@ -45,6 +45,7 @@ type guardedPeer struct {
 	held    []func() // Raft traffic that waits for the answer
 	sent    uint64   // the sum of the sequence numbers that it was last sent
 	key     keys.Key // under which its own position is stored
+	latest  position // the last one that this process has stored
 }
 
 const (
@@ -234,11 +235,16 @@ func (g *rollbackGuard) announce(to kv.NodeID, address string) {
 		return
 	}
 	p.sent = sum
+	g.s.rpc.Send(address, positionKind, g.position())
+}
+
+// position returns the node's durable position.
+func (g *rollbackGuard) position() *position {
 	m := &position{Node: g.s.cfg.NodeID, Run: g.run}
 	for _, d := range g.s.disks {
 		m.Seqs = append(m.Seqs, d.engine.DurableSeq())
 	}
-	g.s.rpc.Send(address, positionKind, m)
+	return m
 }
 
 // serve registers the handlers with which this node guards its peers. g may be nil.
@@ -249,14 +255,20 @@ func (g *rollbackGuard) serve() {
 	}
 }
 
-// remember stores a peer's position. It becomes durable with the next sync of the engine.
+// remember stores a peer's position, unless a later one has overtaken it on the system connection.
+// It becomes durable with the next sync of the engine.
 func (g *rollbackGuard) remember(m *position) {
 	if g.s.closing {
 		return
 	}
+	p := g.peer(m.Node)
+	if p.latest.Run == m.Run && slices.Compare(m.Seqs, p.latest.Seqs) < 0 {
+		return
+	}
+	p.latest = position{Run: m.Run, Seqs: append(p.latest.Seqs[:0], m.Seqs...)}
 	g.value = m.Encode(g.value[:0])
 	g.batch.Reset()
-	g.batch.Put(g.peer(m.Node).key, g.value)
+	g.batch.Put(p.key, g.value)
 	for _, d := range g.s.disks {
 		if d.failure == nil {
 			d.engine.Commit(&g.batch, false, nil)

@@ -42,6 +42,13 @@ const (
 	flightPatience = 3 * time.Second
 )
 
+// smallChunk takes a third of a second on a link of 100 kB/s.
+const smallChunk = 32 << 10
+
+// chunkLimit returns the largest size of the next chunk. A chunk occupies the link as a whole, and
+// heartbeats wait behind it, so chunks grow only when the window shows that the link is fast.
+func (f *flight) chunkLimit() int64 { return max(smallChunk, f.room/4) }
+
 // send sends a chunk as soon as the window has room. It may return the error of an earlier chunk.
 func (f *flight) send(t env.Task, c *SnapshotChunk) error {
 	size := int64(len(c.Data))

@@ -124,7 +124,7 @@ func (p *snapshots) stream(t env.Task, rd *replica.SnapshotReader, to kv.NodeID)
 	defer f.land()
 	var number uint64
 	for size := p.s.rcfg.Tunables.SnapshotChunkBytes; ; size = max(size, min(2*size, largestChunk)) {
-		data, last, err := rd.Next(min(size, p.rate)) // no more than a second's worth: the receiver's patience ends
+		data, last, err := rd.Next(min(size, p.rate, f.chunkLimit())) // no more than a second's worth: the receiver's patience ends
 		if err != nil {
 			return p.s.readFailed(err)
 		}
