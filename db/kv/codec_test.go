@@ -148,6 +148,8 @@ func clearUnsent(v any) {
 		if v.Txn == nil || !v.Txn.MixedLevels {
 			v.Waited = 0
 		}
+	case *BatchRequest:
+		v.ProxyTo = nil
 	case *GetRequest:
 		if v.Lock == LockNone {
 			v.Row = nil

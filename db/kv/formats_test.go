@@ -60,6 +60,7 @@ func TestFormats(t *testing.T) {
 		formats.Adjust(s, func(p *Response) { *p = formats.Fill[*IncrementResponse](s) })
 		formats.Adjust(s, func(e *Error) { *e = Error{Kind: Timeout} })
 		s.Skip("kv.Header", "Patient", "RecordFirst", "CanRenewDeadline") // they stay at the gateway
+		s.Skip("kv.BatchRequest", "ProxyTo")                              // db/kvclient encodes it
 		formats.Message(s, "batch request", DecodeBatchRequest, func(ba *BatchRequest) {
 			if ba.Txn == nil || !ba.Txn.MixedLevels {
 				ba.Waited = 0

@@ -1,9 +1,11 @@
 package kvclient
 
 import (
+	"bytes"
 	"time"
 
 	"simulacrum/db/codec"
+	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/rpc"
 	"simulacrum/sim/env"
@@ -12,7 +14,7 @@ import (
 // Kinds of calls that carry batches. StoreKind goes from a gateway to a node that
 // has a replica, GatewayKind from a client to a gateway.
 var (
-	StoreKind = &rpc.Kind{ID: 10, Name: "batch", Class: rpc.Default,
+	StoreKind = &rpc.Kind{ID: 10, Name: "batch", Class: rpc.Default, FailFast: true, Urgent: concernsLiveness,
 		Request: decodeRequest, Response: decodeResponse, Unblocks: unblocksWaiters, Classify: classifyBatch}
 	GatewayKind = &rpc.Kind{ID: 11, Name: "batch via gateway", Class: rpc.Default,
 		Request: decodeRequest, Response: decodeResponse}
@@ -20,6 +22,17 @@ var (
 
 func decodeRequest(r *codec.Reader) env.Message  { return kv.DecodeBatchRequest(r) }
 func decodeResponse(r *codec.Reader) env.Message { return kv.DecodeBatchResponse(r) }
+
+// concernsLiveness reports whether a batch accesses liveness records, or looks up their range.
+func concernsLiveness(m env.Message) bool {
+	ba := m.(*kv.BatchRequest)
+	if ba.Txn != nil || len(ba.Requests) != 1 {
+		return false
+	}
+	return livenessSpan.ContainsKey(bytes.TrimPrefix(ba.Requests[0].Span().Key, keys.Meta2))
+}
+
+var livenessSpan = keys.NodeLivenessSpan()
 
 // ServeStore has s answer the batches that gateways send to this node.
 func ServeStore(p env.Process, n *rpc.Node, s kv.Sender) { n.Handle(StoreKind, serve(p, s)) }
@@ -68,15 +81,17 @@ type rpcTransport struct {
 	self  kv.NodeID
 	local kv.Sender
 	name  func(kv.NodeID) string
+	// oldBuildUntil has, by endpoint, the time until which a node gets no calls of proxyKind.
+	oldBuildUntil map[string]time.Duration
 }
 
 // NewTransport returns a Transport for the node self. name gives the endpoint of a
 // node, "" if it is not known. local is the own store.
 func NewTransport(p env.Process, n *rpc.Node, self kv.NodeID, local kv.Sender, name func(kv.NodeID) string) Transport {
-	return &rpcTransport{p: p, node: n, self: self, local: local, name: name}
+	return &rpcTransport{p: p, node: n, self: self, local: local, name: name, oldBuildUntil: map[string]time.Duration{}}
 }
 
-// Send implements Transport.
+// Send implements Transport. The local store is no proxy, since it has the same links as the router.
 func (tr *rpcTransport) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout time.Duration) (*kv.BatchResponse, error) {
 	if to == tr.self {
 		// No message, but the work of handing over is charged as if there were one.
@@ -90,20 +105,31 @@ func (tr *rpcTransport) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, time
 	if name == "" {
 		return nil, &rpc.Error{Peer: "unknown node", Cause: env.ErrRefused}
 	}
-	m, err := tr.node.Call(t, name, StoreKind, ba, timeout)
+	var m env.Message
+	var err error
+	if len(ba.ProxyTo) > 0 {
+		m, err = tr.callProxy(t, name, ba, timeout)
+	} else {
+		m, err = tr.node.Call(t, name, StoreKind, ba, timeout)
+	}
 	if err != nil {
 		return nil, err
 	}
 	return m.(*kv.BatchResponse), nil
 }
 
-// Distance implements Transport.
+// Distance implements Transport. It dials a suspect node, because callers avoid that node and would
+// otherwise never notice its return.
 func (tr *rpcTransport) Distance(to kv.NodeID) time.Duration {
 	if to == tr.self {
 		return -1
 	}
 	name := tr.name(to)
-	if name == "" || tr.node.Failing(name) {
+	if name == "" {
+		return distanceFailing
+	}
+	if tr.node.Suspect(name) {
+		tr.node.Connect(name)
 		return distanceFailing
 	}
 	if rtt, ok := tr.node.RTT(name); ok {

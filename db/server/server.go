@@ -160,12 +160,14 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 	if o, ok := cfg.Observer.(replica.RuleObserver); ok {
 		txns.CheckRules(o.RuleBroken)
 	}
-	local := kv.SenderFunc(s.send)
-	s.router = kvclient.NewRouter(e, regional{kvclient.NewTransport(e, s.rpc, cfg.NodeID, local, s.peers.address), s}, kvclient.Config{
+	batches := kvclient.NewTransport(e, s.rpc, cfg.NodeID, kv.SenderFunc(s.send), s.peers.address)
+	s.router = kvclient.NewRouter(e, regional{batches, s}, kvclient.Config{
 		Self: cfg.NodeID, FirstRange: s.firstRange, Clock: s.clock, Intercept: cfg.InterceptAttempts,
-		Ahead: func(k keys.Key) bool { return s.wanted != nil && s.wanted.Ahead(k) },
+		Ahead:       func(k keys.Key) bool { return s.wanted != nil && s.wanted.Ahead(k) },
+		WatchLeases: true,
 	})
 	kvclient.ServeStore(e, s.rpc, kv.SenderFunc(s.admitAndSend))
+	kvclient.ServeProxy(e, s.rpc, kv.SenderFunc(s.admitAndSend), batches)
 	kvclient.ServeGateway(e, s.rpc, kv.SenderFunc(s.sendViaGateway))
 	s.sessions = session.Serve(e, s.rpc, txns, cfg.NodeID, s.incarnation)
 	s.flows = flow.Serve(flow.Config{Env: e, RPC: s.rpc, DB: s.db, Node: cfg.NodeID, Address: s.peers.address, Holder: s.router.Holder, Forget: s.router.Forget})

@@ -39,14 +39,19 @@ type transport Server
 var _ store.Transport = (*transport)(nil)
 
 // SendRaft implements store.Transport. It drops a batch for a node whose address is unknown.
+// Urgent messages may overtake the others.
 func (tr *transport) SendRaft(to kv.NodeID, b *store.RaftBatch) {
 	switch address := tr.peers.address(to); {
 	case address == "":
 	case tr.rollback.blocks(to):
 		tr.rollback.whenChecked(to, address, func() { tr.SendRaft(to, b) })
 	default:
+		rest := tr.sendUrgent(address, b)
+		if len(rest.Messages) == 0 {
+			return
+		}
 		tr.rollback.announce(to, address)
-		tr.rpc.Send(address, raftKind, b)
+		tr.rpc.Send(address, raftKind, rest)
 	}
 }
 

@@ -287,14 +287,14 @@ func (w *world) lease(id kv.RangeID, to kv.NodeID) {
 	w.tb.Fatalf("n%d does not get the lease of r%d", to, id)
 }
 
-// introduce has all routers learn of all ranges and leases.
+// introduce makes all routers find, and connect to, the leaseholders of all ranges.
 func (w *world) introduce() {
 	open := 0
 	for _, n := range w.nodes {
 		open++
 		n.proc.Go("introduce", func(t env.Task) {
-			for _, k := range []string{"a", "m"} {
-				if _, err := n.db.Get(t, dialogueKey(k)); err != nil {
+			for _, k := range []keys.Key{keys.Meta2, dialogueKey("a"), dialogueKey("m")} {
+				if _, err := n.db.Get(t, k); err != nil {
 					panic(err)
 				}
 			}

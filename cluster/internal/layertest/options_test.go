@@ -116,7 +116,7 @@ func TestEvaluationDrawsEveryOption(t *testing.T) {
 	}, 80)
 	r.check(exclusions{
 		"only gateways and replicas act on them": "Header.AsyncConsensus Header.CanRenewDeadline Header.Deadline Header.Gateway Header.ID " +
-			"Header.Patient Header.RangeID Header.RecordFirst Txn.CommitWait Txn.Name",
+			"BatchRequest.ProxyTo Header.Patient Header.RangeID Header.RecordFirst Txn.CommitWait Txn.Name",
 		"they need a sequencer, which the scenario coordinator has": "Input.Ticket QueryWaiters Header.LockTimeout Header.Waited Txn.DeadlockTimeout " +
 			"PushTxnRequest.DetectsDeadlocks PushTxnRequest.PusherIsActive PushTxnRequest.WaitsAt QueryTxnRequest.KnownWaiting QueryTxnRequest.WaitForUpdate",
 		"the model has one range; the scenario replication changes ranges": "GCRequest.Key GCRequest.EndKey SequencedWrite.Key",

@@ -1,0 +1,223 @@
+package kvclient
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"simulacrum/db/keys"
+	"simulacrum/db/kv"
+	"simulacrum/db/rules"
+	"simulacrum/sim/env"
+	"simulacrum/sim/network"
+)
+
+// linkedCluster has replicas on n1 to n3, all leases on n1, and a gateway n4 with an empty cache.
+type linkedCluster struct {
+	*cluster
+	// beforeServe is called by each store, which returns a time-out if the task must then end.
+	beforeServe func(t env.Task, at kv.NodeID, ba *kv.BatchRequest)
+	lastID      uint64
+}
+
+// newLinkedCluster starts the nodes. Those named in old do not know proxyKind, like earlier releases.
+func newLinkedCluster(t *testing.T, old string) *linkedCluster {
+	store := newFakeCluster(t, 1)
+	store.split(keys.Key("g"), 2)
+	c := &linkedCluster{cluster: &cluster{tb: t, s: store.s, store: store, procs: map[string]*process{}}}
+	c.net = network.New(c.s, network.Config{Decode: true})
+	name := func(n kv.NodeID) string { return fmt.Sprintf("n%d", n) }
+	for id := kv.NodeID(1); id <= 4; id++ {
+		p := c.start(name(id))
+		local := kv.SenderFunc(func(t env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
+			if c.beforeServe != nil {
+				c.beforeServe(t, id, ba)
+			}
+			if t.Err() != nil {
+				return kv.ErrorResponse(kv.Errorf(kv.Timeout, "before evaluation"))
+			}
+			return store.evaluate(id, ba)
+		})
+		tr := NewTransport(p, p.node, id, local, name)
+		p.router = NewRouter(p, tr, Config{Self: id, WatchLeases: true, FirstRange: func() *kv.RangeDescriptor { return store.ranges[0].desc }})
+		ServeStore(p, p.node, local)
+		if !strings.Contains(old, name(id)) {
+			ServeProxy(p, p.node, local, tr)
+		}
+		p.node.Listen()
+	}
+	return c
+}
+
+// cut cuts directed links, given as in "n4>n1 n1>n4".
+func (c *linkedCluster) cut(links string, mode network.Mode) (cuts []network.Effect) {
+	for link := range strings.FieldsSeq(links) {
+		from, to, _ := strings.Cut(link, ">")
+		cuts = append(cuts, c.net.Cut([]string{from}, []string{to}, mode))
+	}
+	return cuts
+}
+
+// outcome is the result of a request, with the number of times that it has written.
+type outcome struct {
+	err    *kv.Error
+	took   time.Duration
+	writes int
+}
+
+func (c *linkedCluster) send(gateway string, q kv.Request) (out outcome) {
+	c.lastID++
+	p, done := c.procs[gateway], false
+	p.Go("client", func(t env.Task) {
+		began := p.Mono()
+		out.err = p.router.Send(t, &kv.BatchRequest{Header: kv.Header{ID: c.lastID}, Requests: []kv.Request{q}}).Err
+		out.took, done = p.Mono()-began, true
+	})
+	for !done {
+		c.run(10 * time.Millisecond)
+	}
+	out.writes = c.store.runs[c.lastID]
+	return out
+}
+
+func (c *linkedCluster) increment(gateway string) outcome {
+	return c.send(gateway, &kv.IncrementRequest{Key: keys.Key("k"), By: 1})
+}
+
+func (c *linkedCluster) mustIncrement(gateway string, within time.Duration) {
+	c.tb.Helper()
+	if got := c.increment(gateway); got.err != nil || got.writes != 1 || got.took > within {
+		c.tb.Fatalf("%d writes in %s, error %v; want one within %s", got.writes, got.took, got.err, within)
+	}
+}
+
+func TestProxy(t *testing.T) {
+	for _, test := range []struct{ name, gateway, cut, old string }{
+		{"two-way", "n4", "n4>n1 n1>n4", ""},
+		{"outbound", "n4", "n4>n1", ""},
+		{"inbound", "n4", "n1>n4", ""},
+		{"gateway has a replica", "n2", "n2>n1", ""},
+		{"one follower is cut off too", "n4", "n4>n1 n2>n1", ""},
+		{"two hops", "n4", "n4>n1 n4>n2 n3>n1", ""},
+		{"only n2 is upgraded", "n4", "n4>n1", "n1 n3"},
+		{"only n3 is upgraded", "n4", "n4>n1", "n1 n2"},
+	} {
+		for _, mode := range []network.Mode{network.Drop, network.Hold} {
+			t.Run(fmt.Sprint(test.name, "/", mode), func(t *testing.T) {
+				c := newLinkedCluster(t, test.old)
+				cuts := c.cut(test.cut, mode)
+				c.mustIncrement(test.gateway, 2*time.Second) // includes the range lookup
+				for range 20 {
+					c.run(700 * time.Millisecond)
+					c.mustIncrement(test.gateway, 20*time.Millisecond)
+				}
+				wantProbes(t, c.s, rules.BatchProxied)
+
+				for _, cut := range cuts {
+					cut.Heal()
+				}
+				c.run(5 * time.Second)
+				proxied := c.s.ProbeCount(rules.BatchProxied)
+				c.mustIncrement(test.gateway, 20*time.Millisecond)
+				if c.s.ProbeCount(rules.BatchProxied) != proxied {
+					t.Error("the gateway uses a proxy after the link has healed")
+				}
+			})
+		}
+	}
+}
+
+// A liveness heartbeat is retried before its connection times out, and must not use it again.
+func TestLatePingStartsProxying(t *testing.T) {
+	c := newLinkedCluster(t, "")
+	c.mustIncrement("n4", time.Second)
+	c.cut("n4>n1", network.Drop)
+	c.run(1600 * time.Millisecond)
+	c.mustIncrement("n4", 20*time.Millisecond)
+}
+
+func TestOldLeaseholderServesWhileFollowerIsCutOff(t *testing.T) {
+	c := newLinkedCluster(t, "n1 n2 n3")
+	c.setHolder("k", 2)
+	c.mustIncrement("n4", time.Second)
+	c.cut("n4>n1", network.Drop)
+	c.run(2 * time.Second)
+	for _, want := range []int64{2, 1} { // the rejection is remembered
+		before := c.procs["n4"].node.Stats().Calls
+		c.mustIncrement("n4", 20*time.Millisecond)
+		if calls := c.procs["n4"].node.Stats().Calls - before; calls != want {
+			t.Errorf("got %d calls, want %d", calls, want)
+		}
+	}
+}
+
+func TestProxyKeepsAmbiguity(t *testing.T) {
+	c := newLinkedCluster(t, "")
+	c.cut("n4>n1", network.Drop)
+	c.mustIncrement("n4", time.Second)
+	c.beforeServe = func(_ env.Task, at kv.NodeID, _ *kv.BatchRequest) {
+		if at == 1 { // its response is lost
+			c.net.Reset([]string{"n1"}, []string{"n2", "n3"})
+			c.beforeServe = nil
+		}
+	}
+	if got := c.increment("n4"); got.err == nil || !got.err.Ambiguous() || got.writes != 1 {
+		t.Errorf("%d writes, error %v; want one, and an ambiguous result", got.writes, got.err)
+	}
+}
+
+func TestProxiesDoNotLoop(t *testing.T) {
+	c := newLinkedCluster(t, "")
+	c.cut("n4>n1 n4>n2", network.Drop)
+	c.mustIncrement("n4", 2*time.Second)
+	c.setHolder("k", 0)
+	before := c.s.ProbeCount(ProbeExhausted)
+	var asked int64
+	c.beforeServe = func(_ env.Task, _ kv.NodeID, ba *kv.BatchRequest) {
+		if ba.Writes() {
+			asked++
+		}
+	}
+	if got := c.increment("n4"); got.err == nil || got.err.Kind != kv.Timeout {
+		t.Errorf("got %v, want a definite time-out", got.err)
+	}
+	if rounds := c.s.ProbeCount(ProbeExhausted) - before; asked != 3*rounds {
+		t.Errorf("three replicas were asked %d times in %d rounds", asked, rounds)
+	}
+}
+
+func TestRouterLeavesSilentReplica(t *testing.T) {
+	// start makes n1 hold its requests for 8 s, while it answers pings.
+	start := func(t *testing.T, gateway string, holder kv.NodeID) *linkedCluster {
+		c := newLinkedCluster(t, "")
+		c.mustIncrement(gateway, time.Second)
+		c.setHolder("k", holder)
+		c.beforeServe = func(t env.Task, at kv.NodeID, _ *kv.BatchRequest) {
+			if at == 1 {
+				_, _ = new(env.Promise[int]).Wait(t, "stalled", 8*time.Second)
+			}
+		}
+		return c
+	}
+	t.Run("a read is sent again", func(t *testing.T) {
+		c := start(t, "n4", 3)
+		if got := c.send("n4", &kv.GetRequest{Key: keys.Key("k")}); got.err != nil || got.took >= slowAttempt+leaseCheckInterval {
+			t.Errorf("error %v after %s", got.err, got.took)
+		}
+		wantProbes(t, c.s, rules.AttemptAbandoned)
+	})
+	t.Run("a remote write is ambiguous", func(t *testing.T) {
+		c := start(t, "n4", 3)
+		if got := c.increment("n4"); got.err == nil || !got.err.Ambiguous() || got.took > 4*time.Second {
+			t.Errorf("error %v after %s", got.err, got.took)
+		}
+		c.mustIncrement("n4", 20*time.Millisecond)
+	})
+	t.Run("a write that the local store gives up is sent again", func(t *testing.T) {
+		start(t, "n1", 3).mustIncrement("n1", 4*time.Second)
+	})
+	t.Run("a wait at the leaseholder goes on", func(t *testing.T) {
+		start(t, "n4", 1).mustIncrement("n4", 9*time.Second)
+	})
+}
