@@ -8,15 +8,17 @@ import (
 	"simulacrum/sim/env"
 )
 
-// startLiveness begins the node's heartbeats. It does not wait for the first: the ranges
-// that hold the records may need this node.
+// startLiveness starts the node's heartbeats and the checks of its stores. It does not wait for the
+// first heartbeat, because the liveness range may need this node.
 func (s *Server) startLiveness() {
 	s.liveness = liveness.New(liveness.Config{
 		Env: s.env, Clock: s.clock, DB: s.db, NodeID: s.cfg.NodeID, Gossip: s.gossip, Decommissioned: s.decommissioned,
+		ClockBound: func() hlc.Timestamp { return s.clockBound }, Deaf: s.rpc.Deaf,
 	})
 	s.eachStore(func(st *store.Store) { st.SetEpochs(s.liveness) })
 	s.liveness.OnLive(func(n kv.NodeID) { s.eachStore(func(st *store.Store) { st.WakeFor(n) }) })
 	s.liveness.Start()
+	s.env.Go("server: store health", s.watchStores)
 }
 
 // epochs is a server in its role as lease.Epochs.
