@@ -46,12 +46,15 @@ func (tr *transport) SendRaft(to kv.NodeID, b *store.RaftBatch) {
 	case tr.rollback.blocks(to):
 		tr.rollback.whenChecked(to, address, func() { tr.SendRaft(to, b) })
 	default:
-		rest := tr.sendUrgent(address, b)
-		if len(rest.Messages) == 0 {
-			return
+		for rest := b; rest != nil; {
+			var part *store.RaftBatch
+			part, rest = cutRaftBatch(rest)
+			part = tr.sendUrgent(address, part)
+			if len(part.Messages) > 0 {
+				tr.rollback.announce(to, address)
+				tr.rpc.Send(address, raftKind, part)
+			}
 		}
-		tr.rollback.announce(to, address)
-		tr.rpc.Send(address, raftKind, rest)
 	}
 }
 

@@ -10,6 +10,23 @@ import (
 	"simulacrum/db/store"
 )
 
+// raftFrameBytes limits the entries of a frame with several messages. Nothing can overtake a part of a frame.
+const raftFrameBytes = 128 << 10
+
+// cutRaftBatch returns the messages of b that make the next frame, and the others or nil.
+func cutRaftBatch(b *store.RaftBatch) (first, rest *store.RaftBatch) {
+	size := 0
+	for i := range b.Messages {
+		for _, e := range b.Messages[i].Raft.Entries {
+			size += len(e.Data)
+		}
+		if i > 0 && size > raftFrameBytes {
+			return &store.RaftBatch{From: b.From, Messages: b.Messages[:i]}, &store.RaftBatch{From: b.From, Messages: b.Messages[i:]}
+		}
+	}
+	return b, nil
+}
+
 // sendUrgent sends the urgent messages of b on the system connection if the Raft connection has a
 // backlog, and returns the others. Without a backlog the batch stays whole, which saves messages.
 func (tr *transport) sendUrgent(address string, b *store.RaftBatch) (rest *store.RaftBatch) {

@@ -14,9 +14,9 @@ import (
 	"simulacrum/sim/network"
 )
 
-// putMany writes values of 256 KB to r2 in parallel, and waits for them.
-func putMany(w *world, gateway kv.NodeID, count int) {
-	value := make([]byte, 256<<10)
+// putMany writes values of a size to r2 in parallel, and waits for them.
+func putMany(w *world, gateway kv.NodeID, count, size int) {
+	value := make([]byte, size)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(value)
 	eachKey(w, gateway, count, func(i int) kv.Request { return &kv.PutRequest{Key: dialogueKey(fmt.Sprint("a", i)), Value: value} })
 }
@@ -48,10 +48,10 @@ func TestBulkTrafficSparesHeartbeats(t *testing.T) {
 		bandwidth int64
 		traffic   func(w *world)
 	}{
-		{"log entries", 1 << 20, func(w *world) { putMany(w, 1, 28) }},
-		{"large batches", 1 << 20, func(w *world) { putMany(w, 4, 28) }},
+		{"log entries", 1 << 20, func(w *world) { putMany(w, 1, 28, 256<<10) }},
+		{"large batches", 1 << 20, func(w *world) { putMany(w, 4, 28, 256<<10) }},
 		{"large responses", 1 << 20, func(w *world) {
-			eachKey(w, 2, 28, func(int) kv.Request { return &kv.GetRequest{Key: dialogueKey("a0")} })
+			eachKey(w, 2, 42, func(int) kv.Request { return &kv.ScanRequest{Key: dialogueKey("a1"), EndKey: dialogueKey("a2")} })
 		}},
 		{"snapshot", 100_000, func(w *world) {
 			eachKey(w, 1, 1, func(int) kv.Request {
@@ -63,7 +63,7 @@ func TestBulkTrafficSparesHeartbeats(t *testing.T) {
 			w := newWorld(t, map[string]int64{"lease.epoch": 1, "kvclient.read_attempt": int64(time.Minute)}, nil)
 			w.lease(1, 1)
 			w.lease(3, 1)
-			putMany(w, 1, 4)
+			putMany(w, 1, 64, 16<<10)
 			all := []string{"n1", "n2", "n3", "n4", "n5"}
 			w.net.Degrade(all, all, network.LinkFault{Bandwidth: test.bandwidth})
 			state := func() string {
