@@ -47,6 +47,12 @@ const (
 	LeaseFollowedRequests  env.Probe = Prefix + "lease moved towards requests"
 	RoundTripsGossiped     env.Probe = Prefix + "round trips gossiped"
 	QuiescedWithEpochLease env.Probe = Prefix + "quiesced with an epoch-based lease"
+	StoreStalled           env.Probe = Prefix + "store stalled"
+	RefusedWithoutQuorum   env.Probe = Prefix + "request refused without a quorum"
+	EpochResigned          env.Probe = Prefix + "epoch resigned"
+	LeaseKindChanged       env.Probe = Prefix + "kind of lease changed"
+	CampaignWithdrawn      env.Probe = Prefix + "campaign withdrawn for a rival"
+	SlowStoreShedLease     env.Probe = Prefix + "lease moved off a slow store"
 	TransferTargetLags     env.Probe = Prefix + "lease transfer target lags"
 	DrainTransferredLease  env.Probe = Prefix + "lease transferred by a drain"
 	DrainUsedPreferences   env.Probe = Prefix + "drain chose a successor under lease preferences"
@@ -102,6 +108,9 @@ const (
 	FirstRangeCorrected env.Probe = Prefix + "cached first range replaced from gossip"
 	FirstRangeWoken     env.Probe = Prefix + "idle first range woken for gossip"
 	Redialed            env.Probe = Prefix + "broken connection redialled"
+	BatchProxied        env.Probe = Prefix + "batch served through a proxy"
+	AttemptAbandoned    env.Probe = Prefix + "attempt at a former leaseholder abandoned"
+	RaftBacklogBypassed env.Probe = Prefix + "urgent Raft messages bypassed a backlog"
 
 	// Placement.
 	RemovalRisksQuorum        env.Probe = Prefix + "voter kept for the quorum"

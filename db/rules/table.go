@@ -97,6 +97,12 @@ var table = []Rule{
 	{"Leases follow the workload", LeaseFollowedRequests},
 	{"Nodes measure and gossip their round trips", RoundTripsGossiped},
 	{"An idle range with an epoch-based lease costs nothing", QuiescedWithEpochLease},
+	{"A stalled store refuses requests and gives up its leaderships", StoreStalled},
+	{"A leaseholder without a quorum holds no requests", RefusedWithoutQuorum},
+	{"A node ends its own epoch only once its clock has passed all that it served", EpochResigned},
+	{"A node whose heartbeats fail uses expiration-based leases, and a change of kind never shortens a lease", LeaseKindChanged},
+	{"Of two replicas that campaign at once, one withdraws", CampaignWithdrawn},
+	{"A store that is far slower than its peers sheds its leases", SlowStoreShedLease},
 	{"A lease is revoked before it is transferred", "replica: lease revoked, before transfer"},
 	{"A lease is transferred only to a replica that has caught up", TransferTargetLags},
 	{"A draining node transfers its leases and leaderships before it stops", DrainTransferredLease},
@@ -164,6 +170,9 @@ var table = []Rule{
 	{"The first range is gossiped even while it is idle", FirstRangeWoken},
 	{"An ambiguous result stays ambiguous", "kvclient: outcome of an attempt unknown"},
 	{"A connection that breaks while in use is redialled at once", Redialed},
+	{"A request goes around a broken link, through other replicas", BatchProxied},
+	{"A gateway leaves a silent replica when another has the lease", AttemptAbandoned},
+	{"Heartbeats and votes do not wait behind the log entries of other ranges", RaftBacklogBypassed},
 
 	// Placement.
 	{"A live voter is removed only if an up-to-date quorum remains", RemovalRisksQuorum},

@@ -114,13 +114,16 @@ func (e *placementEvents) tick() {
 	}
 }
 
-// storeStatuses returns a hash of the known stores and their statuses, and reports whether any must
-// shed replicas for lack of space.
+// storeStatuses returns a hash of the known stores, their statuses and which of them are slow. It also
+// reports whether any must shed replicas for lack of space.
 func (e *placementEvents) storeStatuses() (h uint64, mustShed bool) {
 	h = offset64
 	for _, s := range e.a.withDead(e.a.world.Stores(e.a.clock.Now())) {
 		h = (h ^ (uint64(s.ID)<<8 | uint64(s.Status))) * prime64
 		mustShed = mustShed || e.a.set.MustShed(&s)
+		if s.Slow {
+			h++
+		}
 	}
 	return h, mustShed
 }
