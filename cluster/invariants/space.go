@@ -27,12 +27,13 @@ func (w *Watcher) lacksSpace(d kv.ReplicaDescriptor, rangeBytes int64) bool {
 	}
 	disks := n.Disks()
 	for i, disk := range disks {
-		if kv.StoreOnDisk(d.NodeID, i, len(disks)) != d.StoreID {
+		if kv.StoreOnDisk(d.NodeID, i, len(disks)) != d.StoreID || n.Server().Stores()[i].Failure != nil {
 			continue
 		}
-		// A snapshot must fit beside the reserve, and may be written twice.
+		// A snapshot must fit beside the reserve and the next flush, and may be written twice.
 		reserve := store.NewSpaceReserve(n.Server().Env()).Bytes(disk.Size())
-		return disk.Size()-disk.Used() < reserve+2*rangeBytes
+		flush := n.Server().Stores()[i].Store.Engine().MemtableBytes()
+		return disk.Size()-disk.Used() < reserve+flush+2*rangeBytes
 	}
 	return false
 }

@@ -13,7 +13,7 @@ import (
 	"simulacrum/sim/env"
 )
 
-// Fullness says how much of its reserve a disk has used.
+// Fullness is how much of its reserve a disk has used.
 type Fullness uint8
 
 // The levels of fullness, in ascending order.

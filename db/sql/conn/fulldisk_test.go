@@ -107,7 +107,7 @@ func TestFullDisksRefuseWrites(t *testing.T) {
 	}
 }
 
-// The other two voters go on when the leaseholder's disk fills.
+// The other two voters continue when the leaseholder's disk fills.
 func TestOneFullDisk(t *testing.T) {
 	fill := func(t *testing.T, disks ...int64) *diskFiller {
 		f := newDiskFiller(t, disks...)
