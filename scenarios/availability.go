@@ -3,7 +3,6 @@ package scenarios
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"simulacrum/checker"
@@ -109,11 +108,6 @@ func (x *run) exitedByItself(node string, at time.Duration, happened *nemesis.Pl
 	n := x.cluster.Nodes()[i]
 	exits, _ := slices.BinarySearch(n.DeathTimes(), sim.Time(at)+1)
 	return exits > 0 && isOwnExit(n.Deaths()[exits-1]) && !x.provoked(node, n.Deaths()[exits-1], happened)
-}
-
-// isOwnExit reports whether a process ended by itself, and not through the nemesis.
-func isOwnExit(why string) bool {
-	return strings.HasPrefix(why, "fatal") || strings.HasPrefix(why, "out of memory") || strings.HasPrefix(why, "panic")
 }
 
 // provokedExits returns the exits that faults have caused, which may be long after their start.

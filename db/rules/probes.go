@@ -110,6 +110,9 @@ const (
 	FirstRangeCorrected env.Probe = Prefix + "cached first range replaced from gossip"
 	FirstRangeWoken     env.Probe = Prefix + "idle first range woken for gossip"
 	Redialed            env.Probe = Prefix + "broken connection redialled"
+	BatchProxied        env.Probe = Prefix + "batch served through a proxy"
+	AttemptAbandoned    env.Probe = Prefix + "attempt at a former leaseholder abandoned"
+	RaftBacklogBypassed env.Probe = Prefix + "urgent Raft messages bypassed a backlog"
 
 	// Placement.
 	RemovalRisksQuorum        env.Probe = Prefix + "voter kept for the quorum"
@@ -117,6 +120,8 @@ const (
 	RepairsRunConcurrently    env.Probe = Prefix + "urgent queue work runs concurrently"
 	ColocationPostponed       env.Probe = Prefix + "colocation for a merge postponed"
 	MovedForDiskSpace         env.Probe = Prefix + "replica moved for disk space"
+	WriteRefusedForSpace      env.Probe = Prefix + "write refused for disk space"
+	FollowerPausedForSpace    env.Probe = Prefix + "follower paused for disk space"
 	SpaceReclaimed            env.Probe = Prefix + "space of a removed replica reclaimed"
 	PlacementConfigReplaced   env.Probe = Prefix + "placement configuration replaced"
 	MovedBySpanConfig         env.Probe = Prefix + "moved under a span configuration"

@@ -173,6 +173,9 @@ var table = []Rule{
 	{"The first range is gossiped even while it is idle", FirstRangeWoken},
 	{"An ambiguous result stays ambiguous", "kvclient: outcome of an attempt unknown"},
 	{"A connection that breaks while in use is redialled at once", Redialed},
+	{"A request goes around a broken link, through other replicas", BatchProxied},
+	{"A gateway leaves a silent replica when another has the lease", AttemptAbandoned},
+	{"Heartbeats and votes do not wait behind the log entries of other ranges", RaftBacklogBypassed},
 
 	// Placement.
 	{"A live voter is removed only if an up-to-date quorum remains", RemovalRisksQuorum},
@@ -182,6 +185,8 @@ var table = []Rule{
 	{"Replicas move to a neighbour for a merge only if that neighbour stays in place", ColocationPostponed},
 	{"A nearly full disk sheds replicas regardless of balance and diversity, and gets none until it has space", MovedForDiskSpace},
 	{"The space of a removed replica on such a disk is reclaimed at once", SpaceReclaimed},
+	{"A range refuses writes of user data unless a quorum of its voters has disk space", WriteRefusedForSpace},
+	{"A follower on a nearly full disk takes no entries while a quorum has more space", FollowerPausedForSpace},
 	{"All stores use the latest placement configuration, and move nothing before they receive it", PlacementConfigReplaced},
 	{"A range is placed by the span configuration of its start key", MovedBySpanConfig},
 	{"A range splits at the boundary of a span configuration, even if it is small or quiesced", "store: range divided, since it is placed by parts"},

@@ -39,14 +39,22 @@ type transport Server
 var _ store.Transport = (*transport)(nil)
 
 // SendRaft implements store.Transport. It drops a batch for a node whose address is unknown.
+// Urgent messages may overtake the others.
 func (tr *transport) SendRaft(to kv.NodeID, b *store.RaftBatch) {
 	switch address := tr.peers.address(to); {
 	case address == "":
 	case tr.rollback.blocks(to):
 		tr.rollback.whenChecked(to, address, func() { tr.SendRaft(to, b) })
 	default:
-		tr.rollback.announce(to, address)
-		tr.rpc.Send(address, raftKind, b)
+		for rest := b; rest != nil; {
+			var part *store.RaftBatch
+			part, rest = cutRaftBatch(rest)
+			part = tr.sendUrgent(address, part)
+			if len(part.Messages) > 0 {
+				tr.rollback.announce(to, address)
+				tr.rpc.Send(address, raftKind, part)
+			}
+		}
 	}
 }
 
