@@ -80,6 +80,7 @@ func (x *run) availabilityModel(r *Result) (*availability.Model, []*availability
 	}
 	disruptions := nemesis.Disruptions(r.Faults, m)
 	var units []*availability.Unit
+	var exits []nemesis.Disruption
 	if x.requests == nil {
 		for _, g := range m.Groups { // a range may have been on any of them
 			voters := availability.Voters{Nodes: g, Period: availability.Period{To: availability.Forever}}
@@ -87,11 +88,18 @@ func (x *run) availabilityModel(r *Result) (*availability.Model, []*availability
 		}
 	} else {
 		model.Ranges, units = x.requests.Demand(func(node string, at time.Duration) bool { return !x.exitedByItself(node, at, happened) })
-		disruptions = append(disruptions, x.provokedExits(happened)...)
+		exits = x.provokedExits(happened)
 		// The survey has seen whether a damaged disk still served.
 		happened.Faults = slices.DeleteFunc(happened.Faults, func(f nemesis.Fault) bool { return f.Kind.Corrupts() })
 	}
 	model.Health = happened.Health(m)
+	for _, exit := range exits {
+		// A node with a failing disk may exit again and again, which must not start the bound again.
+		i := slices.IndexFunc(model.Health, func(h nemesis.Health) bool { return exit.From < h.To })
+		if !slices.Contains(model.Health[i].Unhealthy, exit.Nodes[0]) {
+			disruptions = append(disruptions, exit)
+		}
+	}
 	slices.SortStableFunc(disruptions, func(a, b nemesis.Disruption) int { return cmp.Compare(a.From, b.From) })
 	for _, d := range disruptions {
 		model.Faults = append(model.Faults, timers.bound(d))
@@ -115,7 +123,7 @@ func (x *run) provokedExits(happened *nemesis.Plan) (all []nemesis.Disruption) {
 	for _, n := range x.cluster.Nodes() {
 		for i, why := range n.Deaths() {
 			if at := time.Duration(n.DeathTimes()[i]); isOwnExit(why) && x.provoked(n.Name(), why, happened) {
-				all = append(all, nemesis.Disruption{Kind: nemesis.Crash, Name: "the exit of " + n.Name(), From: at, To: at, Impact: nemesis.Silent})
+				all = append(all, nemesis.Disruption{Kind: nemesis.Crash, Name: "the exit of " + n.Name(), Nodes: []string{n.Name()}, From: at, To: at, Impact: nemesis.Silent})
 			}
 		}
 	}

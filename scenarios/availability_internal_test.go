@@ -206,3 +206,13 @@ script = [{file = "read.sql", text = "SELECT * FROM t;"}, {file = "hold.sql", te
 		t.Errorf("counted a wait of %v for %s", longest.Length(), longest.Unit)
 	}
 }
+
+func TestCrashLoopStartsNoBoundAgain(t *testing.T) {
+	soak.Slow(t)
+	x := threeNodeRun(t, `["at T+10s disk-write-error n1 for 24s rate=100%"]`)
+	x.life.Advance(sim.Time(36 * time.Second))
+	v := x.availabilityVerdicts(&Result{History: x.life.Recorder.History(), Faults: x.life.Nemesis.Reports()})[1]
+	if len(x.deaths()) < 3 || v.Valid != checker.OK || v.Unjudged {
+		t.Errorf("after %d exits: %s", len(x.deaths()), v)
+	}
+}
