@@ -45,12 +45,16 @@ func (r *testRun) NewHost(cfg cluster.HostConfig) (cluster.Host, error) {
 }
 
 func startRun(t *testing.T) *testRun {
-	s, err := scenarios.Parse(`name = "test"
+	return startScenario(t, `name = "test"
 faults = { from = "0s", to = "0s" }
 clocks = { max-offset = "200ms", spread = "0%" }
 workload = { name = "register", think = "20ms" }
 knobs.set = { "raft.tick" = "100ms", "rpc.ping_interval" = "200ms" }
 topology = { ranges = 1, region = [{ name = "local", zones = ["a", "b", "c"], nodes = 1, clients = 3 }] }`)
+}
+
+func startScenario(t *testing.T, text string) *testRun {
+	s, err := scenarios.Parse(text)
 	if err != nil {
 		t.Fatal(err)
 	}
