@@ -59,6 +59,7 @@ func (x *run) Counters() []measure.Value {
 func (x *run) Measure(s *measure.Set) {
 	x.meter().AddStorage(s)
 	x.meter().AddCapacity(s, x.life.Recorder.History())
+	x.meter().AddRangeOutage(s, x.life.Recorder.History())
 	if x.survey != nil {
 		metering.AddReplicas(s, x.survey.Moments, lookEvery)
 	}

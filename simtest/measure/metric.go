@@ -14,6 +14,7 @@ const (
 	Errors             = "errors"
 	Availability       = "availability"
 	LongestOutage      = "longest-outage"
+	RangeOutage        = "range-outage"
 	Retries            = "retries"
 	CrossRegionBytes   = "cross-region-bytes"
 	ReadAmplification  = "read-amplification"
@@ -64,6 +65,8 @@ func Metrics() []Metric {
 			Doc: "replicas on the fullest running node minus those on the emptiest, at the end of the window"},
 		{Name: UnderReplicated, Unit: "s", SeriesUnit: "ranges", Doc: "time during which some range had too few live voters"},
 		{Name: Goodput, Unit: "op/s", ByOperation: true, ByClient: true, Additive: true, Detail: true, Doc: "operations answered within 1 s, per second"},
+		{Name: RangeOutage, Unit: "s", Detail: true,
+			Doc: "longest time from a request until its range answered any request; for key-value workloads, by the initial ranges"},
 		{Name: ThroughputPerCore, Unit: "op/s", Detail: true, Doc: "throughput divided by the cores of all nodes"},
 		{Name: Utilization, Unit: "%", Detail: true, Doc: "share of the nodes' processor time that was used"},
 		{Name: CPU, Unit: "µs", Detail: true, Doc: "processor time of all nodes per answered operation, including background work"},
