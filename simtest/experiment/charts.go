@@ -48,8 +48,9 @@ func (c *barChart) layOut() {
 			if b.estimate == nil {
 				continue
 			}
-			b.Width, b.Low, b.High = b.estimate.Mean, b.estimate.Mean, b.estimate.Mean
-			if margin := b.estimate.Margin; margin != nil {
+			value, margin := b.estimate.shown()
+			b.Width, b.Low, b.High = value, value, value
+			if margin != nil {
 				b.Low, b.High = b.Low-*margin, b.High+*margin
 			}
 			bars, largestMean, end = append(bars, b), max(largestMean, b.Width), max(end, b.High)

@@ -72,6 +72,7 @@ type measureDef struct {
 	Operation string `toml:"operation"`
 	Region    string `toml:"region"`
 	Phase     string `toml:"phase"`
+	Max       bool   `toml:"max-of-seeds"` // show and judge the largest value instead of the mean
 }
 
 func (m measureDef) key() measure.Key {

@@ -184,8 +184,11 @@ func (d *definition) observe(q quantity, r *report) finding {
 		if q.isRatio() {
 			divisor = r.Rows[d.measureIndex(cmp.Or(q.RelativeToMeasure, q.Measure))].Estimates[reference]
 		}
-		if e := measured.Estimates[i]; e != nil && divisor != nil && divisor.Mean != 0 {
-			o.Value = new(e.Mean / divisor.Mean)
+		if e := measured.Estimates[i]; e != nil && divisor != nil {
+			value, _ := e.shown()
+			if by, _ := divisor.shown(); by != 0 {
+				o.Value = new(value / by)
+			}
 		}
 		f.Values = append(f.Values, o)
 	}
@@ -252,7 +255,7 @@ func (e expectation) describe(unit string) string {
 func (d *definition) judge(r *report) {
 	vacuous, failed := false, false
 	for _, m := range d.Measures {
-		estimates := r.addRow(m.Name, m.key()).Estimates
+		estimates := r.addMeasure(m).Estimates
 		if len(r.Seeds) > 0 && !slices.ContainsFunc(estimates, func(e *estimate) bool { return e != nil }) {
 			keys := r.measuredKeys()
 			r.Warnings = append(r.Warnings, fmt.Sprintf("no run has a value for %q; the runs have the operations %q and the client regions %q",

@@ -46,7 +46,8 @@ func (e *estimate) format(unit string) string {
 	if e == nil {
 		return noValue
 	}
-	return formatNumber(e.Mean, e.Margin, unit)
+	value, margin := e.shown()
+	return formatNumber(value, margin, unit)
 }
 
 // formatChange returns the change from the first variant: "~" if it is not significant, and "" if
@@ -213,6 +214,9 @@ func (r *report) legend() string {
 		return text + " with one seed, so there are no confidence intervals."
 	}
 	text += fmt.Sprintf(". Means of %d seeds ± 95 %% confidence interval", len(r.Seeds))
+	if r.hasMaxima {
+		return text + "; a figure without an interval is the largest of the seeds."
+	}
 	if r.Parity != nil {
 		return text + "; ~ is no significant change."
 	}

@@ -74,10 +74,14 @@ func writeFile(name string, data []byte) error {
 	return nil
 }
 
-// writeCSV writes one record for each variant and measure that has a value.
+// writeCSV writes one record for each variant and measure that has a value. The column max
+// exists only if some measure asks for it.
 func (r *report) writeCSV(w io.Writer) error {
 	header := append([]string{"variant"}, r.Axes...)
 	records := [][]string{append(header, "measure", "metric", "operation", "region", "phase", "unit", "n", "mean", "ci95")}
+	if r.hasMaxima {
+		records[0] = append(records[0], "max")
+	}
 	number := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 	for i, v := range r.Variants {
 		for _, each := range r.Rows {
@@ -89,7 +93,14 @@ func (r *report) writeCSV(w io.Writer) error {
 				margin = number(*e.Margin)
 			}
 			record := append([]string{v.Label}, v.Cases...)
-			records = append(records, append(record, each.Name, each.Metric, each.Operation, each.Region, each.Phase, each.Unit, strconv.Itoa(e.N), number(e.Mean), margin))
+			record = append(record, each.Name, each.Metric, each.Operation, each.Region, each.Phase, each.Unit, strconv.Itoa(e.N), number(e.Mean), margin)
+			switch {
+			case e.Max != nil:
+				record = append(record, number(*e.Max))
+			case r.hasMaxima:
+				record = append(record, "")
+			}
+			records = append(records, record)
 		}
 	}
 	for _, record := range records {

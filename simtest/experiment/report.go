@@ -51,6 +51,7 @@ type report struct {
 
 	warmup       time.Duration // of a shard
 	inconclusive int           // runs: see isConclusive
+	hasMaxima    bool          // some measure has max-of-seeds
 
 	timelines []string // the metrics whose series the page shows
 	chart     []string // the measures and timelines of chart.svg; none in a comparison
@@ -196,6 +197,18 @@ func (r *report) addRow(name string, key measure.Key) *row {
 		added.Estimates = append(added.Estimates, v.sample(key).estimate())
 	}
 	r.Rows = append(r.Rows, added)
+	return added
+}
+
+// addMeasure adds the row of an experiment's measure.
+func (r *report) addMeasure(m measureDef) *row {
+	added := r.addRow(m.Name, m.key())
+	for i, e := range added.Estimates {
+		if m.Max && e != nil {
+			e.Max = new(r.Variants[i].sample(m.key()).largest())
+			r.hasMaxima = true
+		}
+	}
 	return added
 }
 

@@ -1,6 +1,9 @@
 package experiment
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // estimate is the mean of a measure over seeds.
 type estimate struct {
@@ -8,8 +11,18 @@ type estimate struct {
 	Mean float64 `json:"mean"`
 	// Margin is half the width of the mean's 95 % confidence interval, or nil for a single seed.
 	Margin *float64 `json:"ci95,omitempty"`
+	// Max is the largest value, if the measure asks for it. It then replaces the mean in reports.
+	Max *float64 `json:"max,omitempty"`
 	// Change compares the measure with that of the first scenario of a comparison.
 	Change *change `json:"change,omitempty"`
+}
+
+// shown returns the value that is reported and judged, with its margin or nil.
+func (e *estimate) shown() (value float64, margin *float64) {
+	if e.Max != nil {
+		return *e.Max, nil
+	}
+	return e.Mean, e.Margin
 }
 
 // change is the mean of the differences between two variants, seed by seed.
@@ -44,6 +57,9 @@ func (s sample) estimate() *estimate {
 	}
 	return e
 }
+
+// largest returns the largest value of a sample that has at least one.
+func (s sample) largest() float64 { return slices.Max(slices.DeleteFunc(slices.Clone(s), math.IsNaN)) }
 
 // changeFrom returns the paired difference from base, or nil if no seed has both values.
 func (s sample) changeFrom(base sample) *change {
