@@ -139,6 +139,11 @@ func (x *run) clientExcuses(r *Result, model *availability.Model) checker.Excuse
 			e.Why = cmp.Or(e.Why, s.Why)
 		}
 	}
+	for i := range r.History.Ops {
+		if op := &r.History.Ops[i]; model.IsStranded(op) {
+			e.Away[op.Client] = append(e.Away[op.Client], checker.Window{From: op.Call, To: op.Return})
+		}
+	}
 	reset := x.resetTransactions(r)
 	for _, c := range x.Topology.Clients {
 		if periods := reset[c.Name]; len(periods) > 0 {

@@ -75,7 +75,7 @@ func CheckDocs() []CheckDoc {
 		{"snapshot-isolation", "transactions on lists at REPEATABLE READ and above satisfy snapshot isolation"},
 		{"restarts", "no READ COMMITTED transaction fails with 40001 unless a fault has touched it; lease transfers and splits do not count"},
 		{"attempt-reads", "each attempt of a transaction reads its own writes, and at SERIALIZABLE its reads are repeatable, even if it never commits"},
-		{"progress", "no transaction restarts more than once for conflicts that were over before the failed attempt began (liveness)"},
+		{"needless-restarts", "no transaction restarts more than once for conflicts that were over before the failed attempt began (liveness)"},
 		{"excuses", "each error or skipped row that a SQL workload tolerates has a cause, such as a fault, a lock or a cycle of waits"},
 		{"replay", "reports how much of a recorded session was replayed; vacuous if less than half, and unknown if it cannot repeat the check that failed"},
 		{"invariants", "replicas apply the same commands, hold the same bytes at the same position of their log, and report no committed write as failed; leases do not overlap"},

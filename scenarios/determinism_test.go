@@ -250,7 +250,9 @@ func settled(want int) int {
 // one that is stopped early, as far as it goes; and another future has the same
 // past.
 func TestPinnedCutAndForked(t *testing.T) {
-	r, err := fewClients(t).Resolve(5, server.Knobs(), server.Probes())
+	short := fewClients(t)
+	short.Vary.Window = false
+	r, err := short.Resolve(5, server.Knobs(), server.Probes())
 	if err != nil {
 		t.Fatal(err)
 	}

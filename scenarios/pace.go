@@ -57,6 +57,14 @@ func (c *section) Vary(rng *rand.Rand) {
 	c.Pace = p.orNil()
 }
 
+// AddLull implements spec.Pacer.
+func (c *section) AddLull(from, to Duration) {
+	if p := c.pace(); len(p.Lull) == 0 {
+		p.Lull = []Duration{from, to}
+		c.Pace = &p
+	}
+}
+
 func (c *section) pace() (p Pace) {
 	if c.Pace != nil {
 		p = *c.Pace

@@ -63,7 +63,7 @@ func TestPaceErrors(t *testing.T) {
 		{"[pace]\nburst-size = 2\n[workload]\nthink = \"0s\"", "never pause"},
 		{"[vary]\npace = true\n[workload]\nname = \"tpcc\"", "has no bursts"},
 		{"[vary]\nmin-nodes = -1", "min-nodes = -1"},
-		{"[vary]\nnodes = 3", "accepts min-nodes, min-clients, distances, choices, pace, tail"},
+		{"[vary]\nnodes = 3", "accepts min-nodes, min-clients, distances, window, choices, pace, tail"},
 	} {
 		if _, err := Parse("name = \"x\"\n" + c.text + topology); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q: got %v, want an error with %q", c.text, err, c.want)

@@ -38,6 +38,7 @@ type Resolved struct {
 	Budget nemesis.Budget
 
 	choices []spec.Choice
+	shape   nemesis.PlanShape
 
 	Duration time.Duration // clients work so long; faults heal at Healed
 	Healed   time.Duration
@@ -62,7 +63,7 @@ const namespace = "scenario"
 func (r *Resolved) common() *spec.Resolved {
 	return &spec.Resolved{
 		Scenario: r.Scenario.Spec(), Seed: r.Seed, Namespace: namespace, Topology: r.Topology,
-		MaxOffset: r.MaxOffset, Offsets: r.Offsets, Knobs: r.Knobs, Decode: r.Decode, Plan: r.Plan, Choices: r.choices,
+		MaxOffset: r.MaxOffset, Offsets: r.Offsets, Knobs: r.Knobs, Decode: r.Decode, Plan: r.Plan, Shape: r.shape, Choices: r.choices,
 		Duration: r.Duration, Healed: r.Healed, Settle: r.Settle, Liveness: r.Liveness,
 	}
 }
@@ -151,25 +152,16 @@ func (s *Scenario) resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	return r, nil
 }
 
-// drawPlan draws the faults. If their shape extends the window, clients slow down for the added time,
-// so that the run has about as many requests as the scenario describes.
+// drawPlan draws the faults, whose shape may lengthen the run.
 func (r *Resolved) drawPlan(c *spec.Resolved, probes []env.Probe) {
-	s, b := r.Scenario, r.bounds(r.Model(), probes)
+	b := r.bounds(r.Model(), probes)
 	b.Failover = r.Recovery.Node
 	c.DrawPlan(b)
-	if added := c.Healed - r.Healed; added > 0 {
-		from := s.Faults.To
-		if c.Shape == nemesis.OneAtATime { // it has fewer outages than a storm, and so more requests
-			from = s.Faults.From + (s.Faults.To-s.Faults.From)/8
-		}
-		if len(s.Pace.Lull) == 0 {
-			s.Pace.Lull = []Duration{from, c.Scenario.Faults.To}
-		}
-		s.Faults.To, s.Duration = c.Scenario.Faults.To, c.Scenario.Duration
-		r.Healed, r.Duration = c.Healed, r.Duration+added
-	}
-	s.Warnings = c.Scenario.Warnings
-	r.Plan, r.Budget = c.Plan, c.Plan.Budget(r.Model())
+	s, drawn := r.Scenario, FromSpec(c.Scenario)
+	s.Faults.To, s.Duration, s.Pace.Lull, s.Warnings = drawn.Faults.To, drawn.Duration, drawn.Pace.Lull, drawn.Warnings
+	r.Duration += c.Healed - r.Healed
+	r.Healed, r.Plan, r.shape = c.Healed, c.Plan, c.Shape
+	r.Budget = c.Plan.Budget(r.Model())
 }
 
 // offsetLimit returns how far apart clocks may start. If nodes exit when their clock is too far

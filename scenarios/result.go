@@ -75,7 +75,7 @@ type Result struct {
 }
 
 // LivenessChecks are the names of verdicts that concern progress, not safety.
-var LivenessChecks = []string{"liveness", "unserved", "placement", "convergence", "deadlocks", "recovery", "finalization", "waits", "progress"}
+var LivenessChecks = []string{"liveness", "unserved", "placement", "convergence", "deadlocks", "recovery", "finalization", "waits", "needless-restarts"}
 
 // Judge implements harness.Deployment.
 func (x *run) Judge(o *harness.Outcome) []checker.Verdict {

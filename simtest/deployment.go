@@ -9,6 +9,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/checker/report"
+	"simulacrum/internal/availability"
 	"simulacrum/internal/plant"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
@@ -38,6 +39,9 @@ func (s underTest) Prepare(sc *spec.Scenario, q run.Request) (*harness.Setup, er
 		Resolved: r, Build: s.builder(q), Network: s.Network, Probes: s.Probes, KnownKnobs: s.Knobs, Drain: r.Settle,
 		Bounds:         func() nemesis.Bounds { return s.bounds(r.Scenario) },
 		LivenessChecks: livenessChecks(), RaceEvents: s.raceEvents(),
+	}
+	if spec.SectionOf[*section](r.Scenario).Checks.Failover > 0 { // otherwise the system's own checks may have these names
+		setup.LivenessChecks = append(setup.LivenessChecks, availability.Unserved, availability.Recovery)
 	}
 	if err := s.prepare(setup); err != nil {
 		return nil, err
@@ -76,7 +80,7 @@ func (s *System) prepare(setup *harness.Setup) (err error) {
 
 // livenessChecks returns the names of the checks that are about progress.
 func livenessChecks() []string {
-	return []string{"liveness", "unserved", "recovery", "watch-delivery", "lease-expiry", catchUpCheck, operationsCheck}
+	return []string{"liveness", "watch-delivery", "lease-expiry", catchUpCheck, operationsCheck}
 }
 
 // resolve makes the draws of a seed.

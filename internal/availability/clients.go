@@ -94,3 +94,14 @@ func (x *instant) hindersClient(r *Range, op *history.Op, allServe bool) bool {
 		return !x.health.Connected(op.Client, p.Name)
 	})
 }
+
+// IsStranded reports whether an operation failed at a running gateway that its client reached, but
+// that some range did not have to serve. Nothing shows a client that it should leave such a gateway.
+func (m *Model) IsStranded(op *history.Op) bool {
+	if checker.Answered(op) || op.Return == history.Never {
+		return false
+	}
+	return slices.ContainsFunc(m.during(Period{time.Duration(op.Call), time.Duration(op.Return) + 1}), func(x *instant) bool {
+		return !x.health.AllConnected() && x.isHealthy(op.Gateway) && x.health.Connected(op.Client, op.Gateway) && x.excuseOfAnyRange(op.Gateway) != ""
+	})
+}

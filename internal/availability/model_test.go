@@ -10,6 +10,8 @@ import (
 	"pgregory.net/rapid"
 
 	"simulacrum/checker"
+	"simulacrum/checker/history"
+	_ "simulacrum/internal/soak" // seeds rapid
 	"simulacrum/nemesis"
 )
 
@@ -220,4 +222,16 @@ func TestLateAtAgreesWithBruteForce(t *testing.T) {
 			t.Fatalf("%v is late at %d, want %d, with %+v", w, got, want, m.Faults)
 		}
 	})
+}
+
+func TestStrandedClient(t *testing.T) {
+	for fault, want := range map[string]bool{
+		"partition halves n1|n2,n3": true, "partition partial n1,n2": false,
+		"partition isolate n1": false, "pause n1": false, // the client must notice these, and leave
+	} {
+		op := &history.Op{Client: "c1", Gateway: "n1", Call: int64(60 * second), Return: int64(65 * second), Outcome: history.Fail}
+		if got := newModel(t, "at T+50s "+fault, "n1 n2 n3").IsStranded(op); got != want {
+			t.Errorf("%s: got %t", fault, got)
+		}
+	}
 }

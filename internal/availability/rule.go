@@ -249,17 +249,14 @@ func (m *Model) ClientExcuses(end time.Duration) checker.Excuses {
 }
 
 // fullGateways returns the gateways that all ranges in use must serve, or else an excuse. If no link
-// is broken they are all alike, and it returns only the first. After healing nothing is excused.
+// is broken they are all alike, and it returns only the first.
 func (x *instant) fullGateways() (gateways []string, why string) {
 	for _, n := range x.nodes {
-		isExcused := func(r *Range) bool {
-			if r.Idle {
-				return false
-			}
-			why = x.excuse(r, n.Name)
-			return why != "" && why != unknownRange
+		if !x.isHealthy(n.Name) {
+			continue
 		}
-		if !x.isHealthy(n.Name) || x.From < x.model.Healed && slices.ContainsFunc(x.model.Ranges, isExcused) {
+		why = x.excuseOfAnyRange(n.Name)
+		if why != "" {
 			continue
 		}
 		gateways = append(gateways, n.Name)
@@ -268,4 +265,18 @@ func (x *instant) fullGateways() (gateways []string, why string) {
 		}
 	}
 	return gateways, cmp.Or(why, noMajority)
+}
+
+// excuseOfAnyRange returns why some range in use need not serve a gateway, or "". After healing nothing
+// is excused.
+func (x *instant) excuseOfAnyRange(gateway string) string {
+	for _, r := range x.model.Ranges {
+		if r.Idle || x.From >= x.model.Healed {
+			continue
+		}
+		if why := x.excuse(r, gateway); why != "" && why != unknownRange {
+			return why
+		}
+	}
+	return ""
 }

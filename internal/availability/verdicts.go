@@ -131,7 +131,7 @@ func (r *Report) summary(judged []Failover) string {
 // CountJudged adds the judged faults to a run's spaces, so that a sweep shows the kinds that it has
 // injected but never judged.
 func (r *Report) CountJudged(spaces *space.Set) {
-	if len(r.Failovers) == 0 {
+	if !slices.ContainsFunc(r.Failovers, func(f Failover) bool { return f.Impact != nemesis.Unbounded }) {
 		return
 	}
 	counter := spaces.Counter(&space.Space{Name: SpaceName, Axes: []space.Axis{{Name: "kind", Open: true}}})

@@ -87,7 +87,7 @@ var table = []Guarantee{
 		Meaning: "Reads agree with the order that timestamps, other reads or the workload's design give the writes."},
 	{Name: "Consistent attempts", Held: "transactions read their own writes", Minor: true, checks: []string{"attempt-reads"},
 		Meaning: "A transaction's reads agree with its earlier writes and reads, even if it does not commit."},
-	{Name: "No needless restarts", Held: "no needless restarts", Minor: true, checks: []string{"progress"},
+	{Name: "No needless restarts", Held: "no needless restarts", Minor: true, checks: []string{"needless-restarts"},
 		Meaning: "A transaction without a lasting rival restarts only a few times."},
 	{Name: "Schema integrity", Held: "intact indexes and constraints", Minor: true,
 		checks:  []string{"indexes", "constraints", "stored-data", "descriptors", "tables", "jobs", "set-null", "localities"},

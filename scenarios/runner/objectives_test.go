@@ -210,8 +210,12 @@ func TestDrawnPlanIsCutAlikeInItsReplay(t *testing.T) {
 		if err := os.WriteFile(q.Plan, []byte(drawn.Plan.String()), 0o666); err != nil {
 			t.Fatal(err)
 		}
-		if replay, _, err := (Scenarios{}).Prepare(q); err != nil || replay.Healed != drawn.Healed {
-			t.Errorf("%s: error %v, or the faults do not heal at %v", q.Again(), err, drawn.Healed)
+		replay, _, err := Scenarios{}.Prepare(q)
+		if err != nil || replay.Healed != drawn.Healed {
+			t.Fatalf("%s: error %v, or the faults do not heal at %v", q.Again(), err, drawn.Healed)
+		}
+		if got, want := replay.Pin(replay.Network).String(), drawn.Pin(drawn.Network).String(); got != want {
+			t.Errorf("%s: the replay is\n%s\nwant\n%s", q.Again(), got, want)
 		}
 	}
 	if cut == 0 {

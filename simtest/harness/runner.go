@@ -193,7 +193,7 @@ func applyFlags(s *spec.Scenario, system System, q run.Request) (notes []string,
 			return nil, &run.UsageError{What: err.Error(), Remedy: "each run writes its plan.txt into its folder below simulate-out"}
 		}
 		end := s.Faults.To
-		s.Faults.Plan = seedsPlan(original, system, q)
+		adoptSeedsPlan(s, original, system, q, text)
 		if err := s.SetPlan(text); err != nil {
 			return nil, spec.InFile(q.Plan, err)
 		}
@@ -251,21 +251,30 @@ func countMissing(original, replacement *nemesis.Plan) (n int) {
 	return n
 }
 
-// seedsPlan returns the faults that the request's run has without -plan. The window may cut drawn
-// faults short, and must do the same when their plan.txt is replayed.
-func seedsPlan(s *spec.Scenario, system System, q run.Request) []string {
+// adoptSeedsPlan gives s the faults that the request's run has without -plan, so that the replay of a
+// plan.txt cuts the same ones short. If text has faults that the seed drew, s also gets their window.
+func adoptSeedsPlan(s, original *spec.Scenario, system System, q run.Request, text string) {
 	if q.Duration > 0 {
-		s.SetDuration(q.Duration)
+		original.SetDuration(q.Duration)
 	}
-	if len(s.Faults.Families) == 0 {
-		return s.Faults.Plan
+	s.Faults.Plan = original.Faults.Plan
+	if len(original.Faults.Families) == 0 {
+		return
 	}
 	q.Plan, q.Real = "", false
-	setup, err := system.Prepare(s, q)
+	setup, err := system.Prepare(original, q)
 	if err != nil { // if it matters with -plan, the run reports it
-		return s.Faults.Plan
+		return
 	}
-	return spec.PlanLines(setup.Plan)
+	s.Faults.Plan = spec.PlanLines(setup.Plan)
+	// An earlier release may have stored only the storm with which a lasting plan begins.
+	needsWindow := func(f nemesis.Fault) bool {
+		isOfStorm := setup.Shape != nemesis.OneAtATime && f.At.T < time.Duration(s.Faults.To)
+		return f.Drawn && !isOfStorm && strings.Contains(text, f.String())
+	}
+	if slices.ContainsFunc(setup.Plan.Faults, needsWindow) {
+		s.ExtendWindow(setup.Shape, setup.Healed)
+	}
 }
 
 // locate adds the file and the line to an error about the name of a knob or a probe.

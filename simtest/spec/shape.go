@@ -53,8 +53,31 @@ func (r *Resolved) drawShapedPlan(b nemesis.Bounds) {
 	added := end - b.To
 	r.Healed += added
 	r.Duration += added
-	r.Scenario.Faults.To += Duration(added)
-	r.Scenario.Duration += Duration(added)
+	r.Scenario.ExtendWindow(r.Shape, end)
+}
+
+// Pacer is implemented by a Section whose clients can slow down.
+type Pacer interface {
+	// AddLull slows the clients down from one time to another, unless the scenario has its own lull.
+	AddLull(from, to Duration)
+}
+
+// ExtendWindow moves the end of the fault window to a later time, for a plan of the given shape. The
+// clients slow down, so that the run has about as many requests as the scenario describes.
+func (s *Scenario) ExtendWindow(shape nemesis.PlanShape, end time.Duration) {
+	f := &s.Faults
+	if Duration(end) <= f.To {
+		return
+	}
+	lullFrom := f.To
+	if shape == nemesis.OneAtATime { // it has fewer outages than a storm, and so more requests
+		lullFrom = f.From + (f.To-f.From)/8
+	}
+	if p := SectionOf[Pacer](s); p != nil {
+		p.AddLull(lullFrom, Duration(end))
+	}
+	s.Duration += Duration(end) - f.To
+	f.To = Duration(end)
 }
 
 func (s *Scenario) validateShape() (toml.Key, error) {

@@ -51,7 +51,7 @@ func (c *Checker) Verdicts() []checker.Verdict {
 	}
 	reads := c.wrongReads.verdict("attempt-reads", c.reads,
 		fmt.Sprintf("%s agreed with what the same attempt had written or read", checker.Plural(int(c.reads), "read")))
-	progress := c.starved.verdict("progress", c.restarts,
+	progress := c.starved.verdict("needless-restarts", c.restarts,
 		fmt.Sprintf("%s, %d without a rival; a transaction may have %d of those", checker.Plural(int(c.restarts), "restart"), c.needless, maxNeedlessRestarts))
 	return []checker.Verdict{reads, progress}
 }

@@ -5,8 +5,8 @@
 // attempt finds the same value when it reads a key again. It does not see the reads that other nodes
 // make for a distributed query.
 //
-// The check "progress" bounds the restarts of a transaction that has no lasting rival. Contention and
-// faults justify any number of restarts, but only while they last. A conflict at a timestamp from
-// before the attempt began is over, and an attempt at the present would not have met it. Only such
-// restarts count, so the bound depends on no knob and needs no excuse for faults.
+// The check "needless-restarts" bounds the restarts of a transaction that has no lasting rival.
+// Contention and faults justify any number of restarts, but only while they last. A conflict at a
+// timestamp from before the attempt began is over, and an attempt at the present would not have met
+// it. Only such restarts count, so the bound depends on no knob and needs no excuse for faults.
 package attempts
