@@ -20,6 +20,7 @@ var errUnavailable = errors.New("the replica has a stalled disk or no quorum")
 // availability is what a replica needs to notice that it is unavailable, and to release requests.
 type availability struct {
 	leaderless int        // consecutive ticks without a known leader
+	leaseless  int        // ticks for which r has led and requested a lease, since it last had one
 	parked     []env.Task // of the requests that wait in the replica
 }
 
@@ -41,6 +42,7 @@ func (r *Replica) tickAvailability() {
 		// Raft has just stepped down, after an election time-out without a quorum.
 		a.leaderless = r.cfg.Tunables.ElectionTicks
 	}
+	r.stepDownIfLeaseless()
 	if !r.unavailable() {
 		return
 	}
@@ -65,12 +67,36 @@ func (r *Replica) StallChanged() {
 	}
 }
 
-// stepDownIfStalled transfers the leadership of a stalled store to a voter with the longest log. Raft
-// never does so by itself, because heartbeats need no disk.
+// stepDownIfStalled gives up the leadership of a stalled store. Raft never does so by itself, because
+// heartbeats need no disk.
 func (r *Replica) stepDownIfStalled() {
-	if !r.cfg.Health.Stalled || r.role != raft.StateLeader {
+	if r.cfg.Health.Stalled && r.role == raft.StateLeader {
+		r.stepDown()
+	}
+}
+
+// stepDownIfLeaseless gives up the leadership if r's requests have brought no valid lease for as long
+// as one lasts. Its links may be good enough for heartbeats, while each lease expires before it commits.
+func (r *Replica) stepDownIfLeaseless() {
+	a, set := &r.availability, r.cfg.Tunables
+	if a.leaseless == 0 && r.lease.request == nil {
 		return
 	}
+	if r.role != raft.StateLeader || r.HoldsLease() {
+		a.leaseless = 0
+		return
+	}
+	if r.lease.request != nil {
+		a.leaseless++
+	}
+	if a.leaseless > max(set.ElectionTicks, int(set.LeaseDuration/set.Tick)) {
+		a.leaseless = 0
+		r.stepDown()
+	}
+}
+
+// stepDown transfers the leadership to a voter with the longest log.
+func (r *Replica) stepDown() {
 	r.wake(true)
 	if r.rn.BasicStatus().LeadTransferee != raft.None {
 		return
