@@ -187,7 +187,9 @@ func (g *catalogue) addSurvivable(from []Kind, at, length time.Duration) {
 				f.For = length
 			}
 			f = g.amongMembers(f)
-			if g.leavesMajority(f, at+length) && g.acceptAsIs(f) {
+			f.Drawn = true
+			isNew := !slices.ContainsFunc(g.plan.Faults, func(other Fault) bool { return other.String() == f.String() })
+			if isNew && g.leavesMajority(f, at+length) && g.acceptAsIs(f) {
 				return
 			}
 		}

@@ -28,6 +28,8 @@ type stand struct {
 	// each whether the copy lived.
 	on []string
 	up []bool
+	// full are those of the nodes whose disks have only their reserve left.
+	full []string
 }
 
 // remember notes where the copies of a range are at this look.
@@ -44,6 +46,9 @@ func (s *Survey) remember(d *kv.RangeDescriptor, at sim.Time) {
 			name = fmt.Sprintf("lost disk of node %d", rd.NodeID)
 		}
 		now.on, now.up = append(now.on, name), append(now.up, s.replica(d, rd) != nil)
+		if s.isFull(d, rd) {
+			now.full = append(now.full, name)
+		}
 	}
 	i := slices.IndexFunc(s.copies, func(c copies) bool { return c.id == d.RangeID })
 	if i < 0 {
@@ -54,7 +59,8 @@ func (s *Survey) remember(d *kv.RangeDescriptor, at sim.Time) {
 	if n := len(c.stands); n > 0 {
 		last := &c.stands[n-1]
 		last.until = at
-		if slices.Equal(last.desc.Replicas, d.Replicas) && slices.Equal(last.on, now.on) && slices.Equal(last.up, now.up) {
+		sameState := slices.Equal(last.up, now.up) && slices.Equal(last.full, now.full)
+		if slices.Equal(last.desc.Replicas, d.Replicas) && slices.Equal(last.on, now.on) && sameState {
 			return
 		}
 	}

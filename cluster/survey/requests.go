@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
+	"simulacrum/db/store"
 	"simulacrum/internal/availability"
 )
 
@@ -169,7 +170,7 @@ func (c *copies) history(isFault func(node string, at time.Duration) bool) *avai
 					continue
 				}
 				v.Nodes = append(v.Nodes, st.on[i])
-				if !st.up[i] && isFault(st.on[i], time.Duration(st.from)) {
+				if slices.Contains(st.full, st.on[i]) || !st.up[i] && isFault(st.on[i], time.Duration(st.from)) {
 					v.Absent = append(v.Absent, st.on[i])
 				}
 			}
@@ -179,4 +180,14 @@ func (c *copies) history(isFault func(node string, at time.Duration) bool) *avai
 		}
 	}
 	return r
+}
+
+// isFull reports whether the store of a running replica has only the reserve of its disk left.
+func (s *Survey) isFull(d *kv.RangeDescriptor, rd kv.ReplicaDescriptor) bool {
+	n := s.c.NodeOf(rd.NodeID)
+	if n == nil || n.Server() == nil {
+		return false
+	}
+	own := n.Server().StoreOf(d.RangeID)
+	return own != nil && own.Fullness() > store.HasSpace
 }

@@ -17,6 +17,12 @@ func (v *clusterView) Fullness(id kv.StoreID) store.Fullness {
 	return v.stores.reserve.Fullness(d.Capacity.Capacity, d.Capacity.Available)
 }
 
+// Offline implements store.SpaceView.
+func (v *clusterView) Offline(id kv.StoreID) bool {
+	d, ok := v.stores.known[id]
+	return ok && isOffline(d.StoreDescriptor)
+}
+
 // PublishCapacity implements store.SpaceView.
 func (v *clusterView) PublishCapacity(id kv.StoreID) {
 	if v.gossip == nil || v.stopping {

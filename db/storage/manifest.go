@@ -217,7 +217,7 @@ func (e *Engine) logEdit(ed *edit) error {
 	}
 	// A file that has grown to several times its first edit, however long that is:
 	// so rewriting costs no more than a constant factor.
-	if m.size > e.limits.manifest+2*m.base {
+	if m.size > e.manifestLimit()+2*m.base {
 		return e.newManifest(next)
 	}
 	b := appendRecord(nil, m.num, m.size, m.size, ed.encode(nil), nil)

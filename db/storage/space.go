@@ -13,6 +13,16 @@ func (e *Engine) reservedSpace() int64 {
 	return 2*e.MemtableBytes() + 2*e.manifest.size + e.trial.reserve
 }
 
+// manifestLimit returns by how much the manifest may grow before it is rewritten. On a small disk that
+// is less than its knob allows, or the space reserved for the manifest would stop all compactions.
+func (e *Engine) manifestLimit() int64 {
+	capacity, _, err := e.Disk()
+	if err != nil || capacity == 0 {
+		return e.limits.manifest
+	}
+	return min(e.limits.manifest, capacity/256)
+}
+
 // hasSpace reports whether the disk has n free bytes. It returns true if the free space is unknown.
 func (e *Engine) hasSpace(n int64) bool {
 	_, available, err := e.Disk()

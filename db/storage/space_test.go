@@ -157,3 +157,21 @@ func (fs removalHook) Remove(name string) error {
 	fs.before()
 	return fs.FS.Remove(name)
 }
+
+func TestManifestStaysSmallOnASmallDisk(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	w.d = disk.New(w.s, "small", disk.Config{Size: 1 << 20})
+	w.e = testEnv{Proc: w.p, fs: w.d.Mount(w.p)}
+	w.run(func(task env.Task) {
+		e := w.open(task)
+		for range 300 {
+			putLargeValues(e, 1)
+			if err := e.Flush(task); err != nil {
+				t.Error(err)
+			}
+		}
+		if reserved := e.reservedSpace(); reserved > 16<<10 {
+			t.Errorf("compactions must leave %d bytes free", reserved)
+		}
+	})
+}

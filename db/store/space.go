@@ -55,6 +55,8 @@ func (r SpaceReserve) Fullness(capacity, available int64) Fullness {
 type SpaceView interface {
 	// Fullness returns the level that a store has published last.
 	Fullness(kv.StoreID) Fullness
+	// Offline reports whether a store has published that its disk has failed or stalled.
+	Offline(kv.StoreID) bool
 	// PublishCapacity gossips the capacity of a local store at once.
 	PublishCapacity(kv.StoreID)
 }
@@ -117,7 +119,12 @@ func (g *spaceGuard) lacksSpace(r kv.ReplicaDescriptor) bool {
 	return g.fullnessOf(r.StoreID) > HasSpace
 }
 
-// rangeFullness returns the level of the emptiest quorum of live voters.
+// canAppend reports whether a replica's node is live, and its disk works.
+func (g *spaceGuard) canAppend(r kv.ReplicaDescriptor) bool {
+	return g.s.Live(r.NodeID) && (g.view == nil || !g.view.Offline(r.StoreID))
+}
+
+// rangeFullness returns the level of the emptiest quorum of the voters that can append.
 func (g *spaceGuard) rangeFullness(d *kv.RangeDescriptor) Fullness {
 	result := HasSpace
 	if !slices.ContainsFunc(d.Replicas, g.lacksSpace) {
@@ -127,7 +134,7 @@ func (g *spaceGuard) rangeFullness(d *kv.RangeDescriptor) Fullness {
 		voters := d.Voters(half)
 		var levels []Fullness
 		for _, v := range voters {
-			if g.s.Live(v.NodeID) {
+			if g.canAppend(v) {
 				levels = append(levels, g.fullnessOf(v.StoreID))
 			}
 		}
@@ -240,7 +247,7 @@ func highestFullnessFor(ba *kv.BatchRequest) Fullness {
 func (g *spaceGuard) shedLease(t env.Task, r *replica.Replica, level Fullness) {
 	behind := r.Behind()
 	for _, v := range r.Desc().Voters(1) {
-		if g.fullnessOf(v.StoreID) <= level && g.s.Live(v.NodeID) && !slices.Contains(behind, v.StoreID) {
+		if g.fullnessOf(v.StoreID) <= level && g.canAppend(v) && !slices.Contains(behind, v.StoreID) {
 			_ = (*placedReplicas)(g.s).send(t, r.RangeID(), &kv.TransferLeaseRequest{Key: r.Desc().StartKey, Target: v.StoreID})
 			return
 		}

@@ -54,7 +54,7 @@ type Range struct {
 type Voters struct {
 	Period
 	Nodes []string
-	// Absent are those that a fault had left without a running replica, such as a node that was starting.
+	// Absent are those whose replica could not vote, for example while it restarted after a fault.
 	Absent []string
 }
 

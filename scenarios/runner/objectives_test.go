@@ -195,7 +195,7 @@ func TestPlanFlagCoversOnlyNewFaults(t *testing.T) {
 
 func TestDrawnPlanIsCutAlikeInItsReplay(t *testing.T) {
 	cut := 0
-	for seed := range uint64(8) {
+	for seed := range uint64(24) {
 		q := run.Request{Scenario: "disks", Seed: seed + 1}
 		drawn, _, err := Scenarios{}.Prepare(q)
 		if err != nil {

@@ -130,3 +130,18 @@ func TestOneFullDisk(t *testing.T) {
 		f.run("INSERT INTO t VALUES (0, 'needs n1')")
 	})
 }
+
+// With a stalled voter the quorum needs the full one, so writes are refused and do not hang.
+func TestFullDiskBesideStalledDisk(t *testing.T) {
+	f := newDiskFiller(t, largeDisk, largeDisk, smallDisk)
+	for f.w.Sim.ProbeCount(rules.FollowerPausedForSpace) == 0 {
+		if got := f.insert(4); got != "" {
+			t.Fatal(got)
+		}
+	}
+	f.w.Cluster.Nodes()[1].Disk().Stall()
+	f.w.Sleep(10 * time.Second)
+	if got := f.insert(rowsPerSmallDisk); !strings.HasPrefix(got, "error 53100") {
+		t.Errorf("got %q, want 53100", got)
+	}
+}
