@@ -78,7 +78,7 @@ func (r *Replica) stepDownIfStalled() {
 // stepDownIfLeaseless gives up the leadership if r's requests have brought no valid lease for as long
 // as one lasts. Its links may be good enough for heartbeats, while each lease expires before it commits.
 func (r *Replica) stepDownIfLeaseless() {
-	a, set := &r.availability, r.cfg.Tunables
+	a := &r.availability
 	if a.leaseless == 0 && r.lease.request == nil {
 		return
 	}
@@ -86,13 +86,19 @@ func (r *Replica) stepDownIfLeaseless() {
 		a.leaseless = 0
 		return
 	}
-	if r.lease.request != nil {
+	if r.lease.request != nil && !r.isAbdicating() {
 		a.leaseless++
+		if r.isAbdicating() {
+			r.stepDown()
+		}
 	}
-	if a.leaseless > max(set.ElectionTicks, int(set.LeaseDuration/set.Tick)) {
-		a.leaseless = 0
-		r.stepDown()
-	}
+}
+
+// isAbdicating reports whether r has failed to get a lease for too long. It then falls silent,
+// so that the followers elect another leader even if its links are too bad for a transfer.
+func (r *Replica) isAbdicating() bool {
+	set := r.cfg.Tunables
+	return r.availability.leaseless > max(set.ElectionTicks, int(set.LeaseDuration/set.Tick))
 }
 
 // stepDown transfers the leadership to a voter with the longest log.

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/db/kv"
+	"simulacrum/sim/env"
 	"simulacrum/sim/network"
 )
 
@@ -20,4 +22,16 @@ func TestLeaderThatGetsNoLeaseStepsDown(t *testing.T) {
 	if w.node(1).server.Replica(2).IsLeader() {
 		t.Error("n1 still leads")
 	}
+}
+
+// A transfer needs its target to catch up, which no follower can.
+func TestLeaderWhoseEntriesAreLostFallsSilent(t *testing.T) {
+	w := newWorld(t, map[string]int64{"lease.epoch": 0, "lease.duration": int64(2 * time.Second)}, nil)
+	w.lease(2, 1)
+	w.writeWithin(time.Second, 5, "a")
+	for _, follower := range []kv.NodeID{2, 3} {
+		w.node(follower).proc.Machine().Intercept(env.MessagePrefix+"append", true).OnlyRange(2)
+	}
+	w.sendAt(1, &kv.PutRequest{Key: dialogueKey("a"), Value: []byte("v")})
+	w.until(12*time.Second, "n1 still leads", func() bool { return !w.node(1).server.Replica(2).IsLeader() })
 }
