@@ -221,3 +221,26 @@ func TestRouterLeavesSilentReplica(t *testing.T) {
 		start(t, "n4", 1).mustIncrement("n4", 9*time.Second)
 	})
 }
+
+// The gateway's own store refuses at once, and calls to its silent peers fail at once. Another batch
+// may evict the range's descriptor meanwhile, which the refusal then puts back.
+func TestRouterPausesIfDescriptorIsUnchanged(t *testing.T) {
+	c := newLinkedCluster(t, "")
+	c.mustIncrement("n1", time.Second)
+	c.setHolder("k", 0)
+	c.cut("n1>n2 n1>n3", network.Drop)
+	c.run(10 * time.Second)
+	p := c.procs["n1"]
+	rounds, most := map[time.Duration]int{}, 0
+	c.beforeServe = func(_ env.Task, _ kv.NodeID, ba *kv.BatchRequest) {
+		rounds[p.Mono()]++
+		most = max(most, rounds[p.Mono()])
+		if e := p.router.cache.find(keys.Key("k")); e != nil && most < 100 {
+			p.router.evict(e)
+			p.router.insert(e.desc)
+		}
+	}
+	if got := c.increment("n1"); got.err == nil || most > 2 {
+		t.Errorf("the store was asked %d times at one instant; error %v", most, got.err)
+	}
+}
