@@ -30,6 +30,8 @@ type Model struct {
 	End time.Duration
 	// Grace is what the system is given to recover after a fault that took a quorum.
 	Grace time.Duration
+	// Election is the system's shortest election time-out, or 0 if that is not known.
+	Election time.Duration
 
 	spreads map[string][][]string // by who is there: see groups; looked up only
 }

@@ -349,8 +349,11 @@ func (m Model) farSide(x *force) []string {
 	return m.Topology.everyone()
 }
 
+// deadByDegradation returns the links that a fault makes useless. A leader cannot keep its followers
+// if a round trip takes half an election time-out, so short time-outs lower the limit on delays.
 func (m Model) deadByDegradation(x force) []cut {
-	if !x.Link.hopeless() {
+	deposesLeaders := m.Election > 0 && x.Link.Delay+x.Link.Jitter >= m.Election/4
+	if !x.Link.hopeless() && !deposesLeaders {
 		return nil
 	}
 	others := m.farSide(&x)

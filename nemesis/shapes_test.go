@@ -83,3 +83,16 @@ func TestImpacts(t *testing.T) {
 		}
 	}
 }
+
+func TestLongDelayDependsOnElection(t *testing.T) {
+	p, err := ParsePlan("at T+1s degrade n1 for 5s delay=20ms jitter=80ms")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for election, want := range map[time.Duration]bool{0: true, 2 * time.Second: true, 401 * time.Millisecond: true, 400 * time.Millisecond: false} {
+		during := p.Health(Model{Topology: threeRegions, End: time.Minute, Election: election})[1]
+		if got := during.Connected("n1", "n2"); got != want {
+			t.Errorf("with an election time-out of %v, Connected = %t, want %t", election, got, want)
+		}
+	}
+}

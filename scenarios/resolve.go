@@ -324,11 +324,10 @@ func (r *Resolved) raceEvents() []nemesis.RaceEvent {
 	return cluster.RaceEvents(r.Lease, r.Election)
 }
 
-// Model is what the plan's budget, and that of what really happened, is reckoned
-// against.
+// Model returns the description of the cluster from which the effects of faults are computed.
 func (r *Resolved) Model() nemesis.Model {
 	m := r.Scenario.model()
-	m.Offsets, m.Grace = r.Offsets, max(m.Grace, 2*r.Lease)
+	m.Offsets, m.Grace, m.Election = r.Offsets, max(m.Grace, 2*r.Lease), r.Election
 	return m
 }
 
