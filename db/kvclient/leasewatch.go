@@ -31,7 +31,9 @@ type leaseWatch struct {
 // watchedAttempt is an attempt that waits for its response.
 type watchedAttempt struct {
 	prev, next *watchedAttempt
-	op         *op
+	task       env.Task
+	key        keys.Key
+	repeatable bool
 	entry      *entry
 	to         kv.NodeID
 	proxyTo    []kv.NodeID
@@ -47,7 +49,7 @@ func (w *leaseWatch) transmit(o *op, e *entry, to kv.NodeID, ba *kv.BatchRequest
 		return r.transmit(o.t, to, ba, timeout)
 	}
 	a := &o.watched
-	*a = watchedAttempt{op: o, entry: e, to: to, proxyTo: ba.ProxyTo, began: r.p.Mono()}
+	*a = watchedAttempt{task: o.t, key: o.span.Key, repeatable: o.safe, entry: e, to: to, proxyTo: ba.ProxyTo, began: r.p.Mono()}
 	w.add(a)
 	defer w.remove(a) // a failing store unwinds its tasks
 	deadline := env.DeadlineBy(o.t, 0)
@@ -105,7 +107,7 @@ func (w *leaseWatch) check() {
 	r := w.r
 	checked := map[kv.RangeID]bool{}
 	for a := w.first; a != nil && r.p.Mono()-a.began >= slowAttempt; a = a.next {
-		desc, key := a.entry.desc, a.op.span.Key
+		desc, key := a.entry.desc, a.key
 		if checked[desc.RangeID] {
 			continue
 		}
@@ -146,11 +148,11 @@ func (w *leaseWatch) ask(t env.Task, id kv.RangeID, key keys.Key, d kv.ReplicaDe
 // supersede abandons an attempt by making its task's deadline expire. That leaves a batch which is not
 // repeatable in doubt, so it gets until the next check: after a lease transfer, its response is on the way.
 func (w *leaseWatch) supersede(a *watchedAttempt) {
-	if a.op.safe || a.superseded {
+	if a.repeatable || a.superseded {
 		w.r.p.Probe(rules.AttemptAbandoned)
 		a.abandoned = true
-		a.op.t.SetDeadline(w.r.p.Mono())
-		a.op.t.Wake()
+		a.task.SetDeadline(w.r.p.Mono())
+		a.task.Wake()
 	}
 	a.superseded = true
 }
