@@ -126,15 +126,23 @@ func (g *spaceGuard) canAppend(r kv.ReplicaDescriptor) bool {
 
 // rangeFullness returns the level of the emptiest quorum of the voters that can append.
 func (g *spaceGuard) rangeFullness(d *kv.RangeDescriptor) Fullness {
+	return g.rangeFullnessWith(d, g.fullnessOf(g.s.cfg.StoreID))
+}
+
+// rangeFullnessWith returns what rangeFullness would if this store had the level own.
+func (g *spaceGuard) rangeFullnessWith(d *kv.RangeDescriptor, own Fullness) Fullness {
 	result := HasSpace
-	if !slices.ContainsFunc(d.Replicas, g.lacksSpace) {
+	if own == HasSpace && !slices.ContainsFunc(d.Replicas, g.lacksSpace) {
 		return result
 	}
 	for half := range 2 { // a joint configuration needs both quorums
 		voters := d.Voters(half)
 		var levels []Fullness
 		for _, v := range voters {
-			if g.canAppend(v) {
+			switch {
+			case v.StoreID == g.s.cfg.StoreID:
+				levels = append(levels, own)
+			case g.canAppend(v):
 				levels = append(levels, g.fullnessOf(v.StoreID))
 			}
 		}
@@ -269,7 +277,8 @@ func (g *spaceGuard) drops(r *replica.Replica, m *raftpb.Message) bool {
 	return false
 }
 
-// fitsSnapshot reports whether there is space for the part of a snapshot that has arrived.
+// fitsSnapshot reports whether there is space for the part of a snapshot that has arrived. A snapshot
+// may take a part of the reserve if the range has no quorum with more space.
 func (g *spaceGuard) fitsSnapshot(in *incoming) bool {
 	g.measure() // a snapshot can be much larger than the reserve
 	need := in.held
@@ -279,5 +288,5 @@ func (g *spaceGuard) fitsSnapshot(in *incoming) bool {
 	level := g.fullnessAfter(need)
 	old := g.s.Replica(in.snap.RangeID)
 	freesSpace := old != nil && in.received < old.State().Stats.Total()
-	return level < Exhausted && (freesSpace || level <= g.rangeFullness(in.snap.Desc))
+	return level < Exhausted && (freesSpace || level <= g.rangeFullnessWith(in.snap.Desc, level))
 }

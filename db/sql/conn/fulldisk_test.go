@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/rules"
 	"simulacrum/db/store"
 	"simulacrum/sim/env"
+	"simulacrum/sim/network"
 )
 
 const (
@@ -26,7 +27,11 @@ type diskFiller struct {
 }
 
 func newDiskFiller(t *testing.T, disks ...int64) *diskFiller {
-	w := sqltest.WithDisks(t, disks, map[string]int64{"gc.ttl": int64(10 * time.Second), "gc.interval": int64(5 * time.Second)})
+	return newDiskFillerWith(t, map[string]int64{"gc.ttl": int64(10 * time.Second), "gc.interval": int64(5 * time.Second)}, disks...)
+}
+
+func newDiskFillerWith(t *testing.T, knobs map[string]int64, disks ...int64) *diskFiller {
+	w := sqltest.WithDisks(t, disks, knobs)
 	f := &diskFiller{testSession: openSession(t, w, 0)}
 	f.run("CREATE TABLE t (k INT PRIMARY KEY, v STRING)")
 	w.Sleep(5 * time.Second)
@@ -143,5 +148,31 @@ func TestFullDiskBesideStalledDisk(t *testing.T) {
 	f.w.Sleep(10 * time.Second)
 	if got := f.insert(rowsPerSmallDisk); !strings.HasPrefix(got, "error 53100") {
 		t.Errorf("got %q, want 53100", got)
+	}
+}
+
+// A follower refuses a snapshot that would take a part of its reserve, but only while the other
+// voters are a quorum.
+func TestSnapshotUsesReserveForQuorum(t *testing.T) {
+	f := newDiskFillerWith(t, map[string]int64{"raft.log.bytes": 64 << 10}, largeDisk, largeDisk, smallDisk)
+	c := f.w.Cluster
+	others := []string{"n1", "n2"}
+	cuts := []network.Effect{c.Network().Cut([]string{"n3"}, others, network.Drop), c.Network().Cut(others, []string{"n3"}, network.Drop)}
+	if got := f.insert(rowsPerSmallDisk * 9 / 32); got != "" {
+		t.Fatal(got)
+	}
+	f.w.Sleep(20 * time.Second) // the log is truncated
+	for _, cut := range cuts {
+		cut.Heal()
+	}
+	f.w.Sleep(10 * time.Second)
+	held := func() int64 { return c.Nodes()[2].Server().Store().Capacity().LogicalBytes }
+	if held() > smallDisk/8 {
+		t.Fatalf("n3 has taken %d bytes without need", held())
+	}
+	c.Nodes()[1].Disk().Stall()
+	f.w.Sleep(10 * time.Second)
+	if got := f.insert(1); got != "" && !strings.HasPrefix(got, "error 53100") || held() < smallDisk/4 {
+		t.Errorf("got %q, and n3 has %d bytes", got, held())
 	}
 }
