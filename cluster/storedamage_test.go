@@ -22,8 +22,9 @@ func damageStore(t *testing.T, knobs map[string]int64, f nemesis.StoreFault) (fi
 	s := sim.New(sim.Config{Seed: 1, Knobs: knobs})
 	defer s.Close()
 	c, w := boot(t, s, 1, 1)
+	writing := true
 	c.Clients()[0].Run(func(task env.Task, session *cluster.Session) {
-		for task.Sleep(20*time.Millisecond) == nil {
+		for writing && task.Sleep(20*time.Millisecond) == nil {
 			_, _ = session.Do(task, []workloads.Op{{Kind: workloads.Put, Key: []byte("a"), Value: []byte("7")}}, workloads.Options{})
 		}
 	})
@@ -50,6 +51,8 @@ func damageStore(t *testing.T, knobs map[string]int64, f nemesis.StoreFault) (fi
 		t.Errorf("n2 serves with %d of %d commits", n.Server().Engine().Seq(), synced)
 	}
 	s.RunUntil(s.Now().Add(3 * time.Second))
+	writing = false // replicas are compared only at equal indexes
+	s.RunUntil(s.Now().Add(time.Second))
 	if !c.Alive(n.Name()) {
 		refusal = n.Deaths()[1]
 		if !cluster.EndedByRot(refusal) {

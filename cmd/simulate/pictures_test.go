@@ -87,8 +87,9 @@ func TestPictures(t *testing.T) {
 	}
 }
 
-// TestCharts checks that each chart belongs to a built-in experiment. With -update-pictures it runs
-// the experiment, whose expectations must hold, and copies its chart.
+// TestCharts checks that each chart belongs to a built-in experiment, or to one of the examples: the
+// chart a-b.svg to examples/a/b.toml. With -update-pictures it runs the experiment, whose expectations
+// must hold, and copies its chart.
 func TestCharts(t *testing.T) {
 	folder := filepath.Join(repositoryRoot, "docs/charts")
 	charts, err := os.ReadDir(folder)
@@ -98,14 +99,20 @@ func TestCharts(t *testing.T) {
 	for _, chart := range charts {
 		name := strings.TrimSuffix(chart.Name(), ".svg")
 		t.Run(name, func(t *testing.T) {
-			if _, err := os.Stat(filepath.Join(repositoryRoot, "scenarios/experiments", name+".toml")); err != nil {
-				t.Fatal(err)
+			experiment := name
+			_, err := os.Stat(filepath.Join(repositoryRoot, "scenarios/experiments", name+".toml"))
+			if err != nil {
+				experiment = "examples/" + strings.Replace(name, "-", "/", 1) + ".toml"
+				_, err = os.Stat(filepath.Join(repositoryRoot, experiment))
+			}
+			if err != nil {
+				t.Fatalf("no experiment makes this chart: %v", err)
 			}
 			if !*updatePictures {
 				return
 			}
 			dir := newcomerFolder(t)
-			example{command: "simulate experiment " + name}.run(t, dir, 0)
+			example{command: "simulate experiment " + experiment}.run(t, dir, 0)
 			image, err := os.ReadFile(filepath.Join(dir, "simulate-out", "experiment-"+name, "chart.svg"))
 			if err != nil {
 				t.Fatal(err)

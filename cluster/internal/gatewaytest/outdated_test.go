@@ -108,8 +108,11 @@ func (c *realCluster) move() {
 			c.send(&kv.AdminChangeReplicasRequest{Key: userKey("a"), Changes: []kv.ReplicaChange{{NodeID: r.NodeID, StoreID: r.StoreID, To: kv.RoleNone}}})
 		}
 	}
-	c.Sleep(5 * time.Second) // for replica GC
 	for _, r := range d.Replicas {
+		// Replica GC needs a time-out if its lookup meets one of the unresolved records.
+		for i := 0; i < 30 && c.Cluster.ServerOf(r.NodeID).Replica(d.RangeID) != nil; i++ {
+			c.Sleep(time.Second)
+		}
 		if left := c.Cluster.ServerOf(r.NodeID).Replica(d.RangeID); left != nil {
 			c.t.Fatalf("n%d still has %s of %s", r.NodeID, left.Desc(), c.rangeOf("a"))
 		}
