@@ -6,7 +6,10 @@ import (
 )
 
 // An epoch-based lease needs the liveness range. While a node's heartbeats fail, its ranges that are
-// in use change to expiration-based leases, which need only their own quorum. They change back later.
+// in use change to expiration-based leases, which need only their own quorum.
+//
+// A range changes back only when it needs a new lease anyway, usually after it has been idle. A new
+// lease aborts the transactions that have no record yet, and an extension does not.
 //
 // Other replicas judge only the newest lease. Two rules make the change safe:
 //
@@ -28,12 +31,9 @@ func (c *Config) heartbeatsFail() bool {
 // ownsLease reports whether the applied lease names r, whatever its status.
 func (r *Replica) ownsLease() bool { return r.state.Lease.Replica.ReplicaID == r.self.ReplicaID }
 
-// prefersEpochs reports whether the range uses epoch-based leases, and the node's heartbeats work.
-func (r *Replica) prefersEpochs() bool { return r.usesEpochs() && !r.cfg.heartbeatsFail() }
-
 // wantsEpochLease reports whether a lease that r requests at time now is epoch-based.
 func (r *Replica) wantsEpochLease(now hlc.Timestamp) bool {
-	if !r.prefersEpochs() {
+	if !r.usesEpochs() || r.cfg.heartbeatsFail() {
 		return false
 	}
 	end := r.state.Lease.Expiration
@@ -44,10 +44,8 @@ func (r *Replica) wantsEpochLease(now hlc.Timestamp) bool {
 	return r.cfg.Epochs.HoldsEpoch(epoch, now) && end.LessEq(expiration)
 }
 
-// hasWrongLeaseKind reports whether r should replace its lease by one of the other kind.
-func (r *Replica) hasWrongLeaseKind(now hlc.Timestamp) bool {
-	return r.usesEpochs() && r.wantsEpochLease(now) != (r.state.Lease.Epoch > 0)
-}
+// mustLeaveEpoch reports whether r should replace its epoch-based lease by an expiration-based one.
+func (r *Replica) mustLeaveEpoch() bool { return r.state.Lease.Epoch > 0 && r.cfg.heartbeatsFail() }
 
 // ownLeaseEnd returns a timestamp above all that r can have served under the applied lease.
 func (r *Replica) ownLeaseEnd() hlc.Timestamp {
@@ -63,7 +61,7 @@ func (r *Replica) needsLiveness(status LeaseStatus) bool {
 	case LeaseLapsed, LeaseUnknown:
 		return true
 	case LeaseValid, LeaseStasis:
-		return r.state.Lease.Epoch > 0 && !r.hasWrongLeaseKind(r.cfg.Clock.Present())
+		return r.state.Lease.Epoch > 0 && !r.mustLeaveEpoch()
 	}
 	return r.wantsEpochLease(r.cfg.Clock.Present())
 }

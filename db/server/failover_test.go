@@ -185,8 +185,15 @@ func TestRangeServesWithoutLiveness(t *testing.T) {
 			w.wantProbes(rules.LeaseKindChanged)
 
 			w.node(2).boot()
+			r := w.node(1).server.Replica(2)
+			sequence := r.State().Lease.Sequence
 			w.keepWriting(15*time.Second, time.Second)
-			if l := w.node(1).server.Replica(2).State().Lease; l.Epoch == 0 {
+			if l := r.State().Lease; l.Sequence != sequence {
+				t.Errorf("r2 was in use, and has changed its lease to %s", l)
+			}
+			w.run(20 * time.Second)
+			w.writeWithin(time.Second, 5, "a")
+			if l := r.State().Lease; l.Epoch == 0 {
 				t.Errorf("heartbeats work again, and r2 still has %s", l)
 			}
 		})
@@ -212,24 +219,26 @@ func TestChangeOfLeaseKindIsSafe(t *testing.T) {
 		w := newWorld(t, map[string]int64{"lease.epoch": 1, "lease.duration": int64(c.lease), "liveness.expiry": int64(c.expiry)}, nil)
 		w.separateFromLiveness()
 		r, l := w.node(1).server.Replica(2), w.node(1).server.liveness
-		awaitChange := func() (before, after kv.Lease) {
-			changes := w.sim.ProbeCount(rules.LeaseKindChanged)
-			w.until(time.Minute, "no change is proposed", func() bool { return w.sim.ProbeCount(rules.LeaseKindChanged) > changes })
-			before = r.State().Lease
-			if r.HoldsLease() {
-				t.Errorf("%s is still in use", before)
-			}
-			w.until(time.Second, "the change does not apply", func() bool { return r.State().Lease != before })
-			return before, r.State().Lease
-		}
 		w.node(2).kill()
 		w.node(3).kill()
-		if _, after := awaitChange(); after.Expiration.Less(l.Record(1).Expiration) {
-			t.Errorf("%s ends before the epoch", after)
+		w.until(time.Minute, "no change is proposed", func() bool { return w.sim.ProbeCount(rules.LeaseKindChanged) > 0 })
+		if r.HoldsLease() {
+			t.Errorf("%s is still in use", r.State().Lease)
 		}
+		w.until(time.Second, "the change does not apply", func() bool { return r.State().Lease.Epoch == 0 })
+		fallback := r.State().Lease
+		if fallback.Expiration.Less(l.Record(1).Expiration) {
+			t.Errorf("%s ends before the epoch", fallback)
+		}
+
+		// After a restart, n1 needs a new lease although its last one has not ended.
 		w.node(2).boot()
-		if before, _ := awaitChange(); l.Record(1).Expiration.Less(before.Expiration) {
-			t.Errorf("the epoch ends before %s", before)
+		w.node(1).kill()
+		w.node(1).boot()
+		w.writeWithin(time.Minute, 5, "a")
+		next := w.node(5).server.Replica(2).State().Lease
+		if end := w.node(1).server.liveness.Record(next.Replica.NodeID).Expiration; next.Epoch > 0 && end.Less(fallback.Expiration) {
+			t.Errorf("the epoch of %s ends before %s", next, fallback)
 		}
 	}
 }
