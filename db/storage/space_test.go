@@ -160,7 +160,7 @@ func (fs removalHook) Remove(name string) error {
 
 func TestManifestStaysSmallOnASmallDisk(t *testing.T) {
 	w := newWorld(t, 1, nil)
-	w.d = disk.New(w.s, "small", disk.Config{Size: 1 << 20})
+	w.d = disk.New(w.s, "small", disk.Config{Capacity: 1 << 20})
 	w.e = testEnv{Proc: w.p, fs: w.d.Mount(w.p)}
 	w.run(func(task env.Task) {
 		e := w.open(task)

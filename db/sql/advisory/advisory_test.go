@@ -182,6 +182,7 @@ func TestQueueOrder(t *testing.T) {
 
 func TestDeadlock(t *testing.T) {
 	a, b, c := connect(t)
+	a.sleep(10 * time.Second) // the lease of the new table moves, which would restart a young transaction
 	a.run("BEGIN; SELECT pg_advisory_xact_lock(1)", "")
 	b.run("BEGIN; SELECT pg_advisory_xact_lock(2)", "")
 	c.run("BEGIN; SELECT pg_advisory_xact_lock(3)", "")

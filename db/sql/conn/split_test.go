@@ -49,7 +49,7 @@ func TestSplitsWhileRangesMerge(t *testing.T) {
 			rng := rand.New(rand.NewPCG(uint64(n), uint64(client)))
 			server.Env().Go("client", func(task env.Task) {
 				defer func() { running-- }()
-				for range 60 {
+				for range 80 {
 					if client == 0 {
 						at, err := row.EncodeKey(keys.IndexPrefix(id, 1), types.IntType, types.Int(rng.IntN(8)), false)
 						if err != nil {
