@@ -96,8 +96,8 @@ func (s *snapshots) commit(op *history.Op, place int) error {
 	return nil
 }
 
-// Commits replays transactions that read committed data, in the order of their commits:
-// whatever one read, others had committed before, and it was the last that they wrote.
+// Commits replays transactions that read committed data, in the order of their commits. Each value
+// that one read must be the initial one, or the last that an earlier transaction wrote to the key.
 func Commits(h *history.History, order []int, o graph.Options) error {
 	r := newReplay(h, &o)
 	ops, times := newIndex(h), newTimes(&o, r)
@@ -116,7 +116,8 @@ func Commits(h *history.History, order []int, o graph.Options) error {
 			if a.F == history.CAS {
 				found = a.Expect
 			}
-			if n, ok := found.Int(); ok && !own[a.Key] && !seen[a.Key][n] {
+			isInitial := o.Initial != nil && o.Initial(a.Key).Equal(found)
+			if n, ok := found.Int(); ok && !isInitial && !own[a.Key] && !seen[a.Key][n] {
 				return fmt.Errorf("operation %d read %d at %s, which no transaction had committed", id, n, a.Key)
 			}
 			now := r.now(a.Key).List()
