@@ -268,7 +268,7 @@ func (x *execution) satisfies(model string) bool {
 	case "cursor-stability":
 		return x.noLostUpdate()
 	case "read-atomic":
-		return x.seesAll(x.wr)
+		return x.seesAll(union(x.wr, time))
 	case "rola":
 		return x.seesAll(x.wr) && x.noLostUpdate()
 	case "causal-cerone":

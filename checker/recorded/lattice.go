@@ -48,12 +48,16 @@ var weaker = map[string][]string{
 	"read-uncommitted":                  nil,
 	"linearizable":                      {"sequential"},
 	"sequential":                        {"causal"},
-	"causal":                            {"writes-follow-reads", "pram"},
+	"causal":                            {"writes-follow-reads", "pram", "strong-session-read-atomic"},
 	"pram":                              {"monotonic-reads", "monotonic-writes", "read-your-writes"},
 	"writes-follow-reads":               nil,
 	"monotonic-reads":                   nil,
 	"monotonic-writes":                  nil,
 	"read-your-writes":                  nil,
+
+	// Biswas and Enea (2019) call these two read atomic and read committed, as do Plume and AWDIT.
+	"strong-session-read-atomic":           {"strong-session-monotonic-atomic-view", "read-your-writes"},
+	"strong-session-monotonic-atomic-view": nil,
 }
 
 // otherNames are further names of models. Elle calls strict serializability strong

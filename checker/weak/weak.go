@@ -24,6 +24,7 @@ func modelNamed(name string) *model {
 	sees := func(v visibility) rule { return staleReads(v.seesAll) }
 	of := func(rules ...rule) *model { return &model{rules: rules} }
 	isUpdate := func(t *txn) bool { return len(t.writes) > 0 }
+	all := func(*txn) bool { return true }
 	switch name {
 	case "cursor-stability":
 		return of(staleReads(noLostUpdate))
@@ -31,6 +32,10 @@ func modelNamed(name string) *model {
 		return of(sees(visibility{soFar: true}))
 	case "read-atomic":
 		return of(sees(visibility{}))
+	case "strong-session-monotonic-atomic-view":
+		return &model{rules: []rule{sees(visibility{soFar: true})}, commitsInSessionOrder: all}
+	case "strong-session-read-atomic":
+		return &model{rules: []rule{sees(visibility{}), readYourWrites}, commitsInSessionOrder: all}
 	case "rola":
 		return of(staleReads(noLostUpdate), sees(visibility{}))
 	case "causal-cerone":
@@ -46,7 +51,7 @@ func modelNamed(name string) *model {
 	case "monotonic-snapshot-read":
 		return of(staleReads(visibility{writes: true, soFar: true}.readsPrefix))
 	case "causal":
-		return &model{rules: []rule{sees(visibility{transitive: true, sessions: true})}, commitsInSessionOrder: func(*txn) bool { return true }}
+		return &model{rules: []rule{sees(visibility{transitive: true, sessions: true})}, commitsInSessionOrder: all}
 	case "pram":
 		return &model{rules: []rule{readYourWrites, monotonicReads, monotonicWrites, pipelinedWrites}, commitsInSessionOrder: isUpdate}
 	case "read-your-writes":

@@ -55,7 +55,9 @@ func separators(level string) []separator {
 		return []separator{{lostUpdate(), "read-atomic"}}
 	case "read-atomic":
 		return []separator{{fracturedRead(laterReads), "monotonic-atomic-view"}}
-	case "monotonic-atomic-view":
+	case "strong-session-read-atomic":
+		return []separator{{fracturedRead(laterReads), "strong-session-monotonic-atomic-view"}, {missedOwnWrite(), "read-atomic"}}
+	case "monotonic-atomic-view", "strong-session-monotonic-atomic-view":
 		return []separator{{fracturedRead(firstRead), committed}}
 	case "monotonic-view", "monotonic-snapshot-read":
 		return []separator{{slices.Concat(fracturedRead(firstRead), causeInTransaction(), forkedReads()), committed}}
