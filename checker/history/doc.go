@@ -9,7 +9,8 @@
 //	                                 └─ WriteEDN ⇄ ReadEDN (events in the form of Jepsen)
 //	  recorded elsewhere: NewText (unpacked, as UTF-8) → Detect → Read: events of Jepsen,
 //	                      Elle and Knossos in EDN, JSON or lines of a log, the test data
-//	                      of Porcupine, operations of etcd's robustness tests
+//	                      of Porcupine, operations of etcd's robustness tests, the sessions
+//	                      of Plume and AWDIT
 //
 // An operation has an interval [Call, Return] of true virtual time, which no
 // node of the database can see, and one of three outcomes, as in Jepsen:
@@ -18,6 +19,8 @@
 //	Fail  it certainly took no effect (it may still have seen something: a
 //	      conditional write that found another value)
 //	Info  nobody knows: it took effect at some moment after Call, or never
+//
+// A file from elsewhere may lack times. Op.Timing then marks those that are only bounds.
 //
 // Values from elsewhere that are no integers become Words: integers that stand for them.
 //

@@ -22,12 +22,18 @@ const (
 	Log   Format = "log"
 	// Operations are those of etcd's robustness tests.
 	Operations Format = "operations"
+	// Plume is the text format of Plume, which PolySI and AWDIT also read.
+	Plume Format = "plume"
+	// AWDIT is the text format that AWDIT calls "test".
+	AWDIT Format = "awdit"
 )
 
-// Formats lists them.
-func Formats() []Format { return []Format{JSONL, EDN, JSON, TXT, Log, Etcd, KV, Operations} }
+// Formats returns all formats.
+func Formats() []Format {
+	return []Format{JSONL, EDN, JSON, TXT, Log, Etcd, KV, Operations, Plume, AWDIT}
+}
 
-// Doc is the format in one line.
+// Doc returns a description of the format in one line.
 func (f Format) Doc() string {
 	switch f {
 	case JSONL:
@@ -46,6 +52,10 @@ func (f Format) Doc() string {
 		return "jepsen.log: the same lines among other log output"
 	case Operations:
 		return "operations.json of etcd's robustness tests"
+	case Plume:
+		return "text of Plume, PolySI and AWDIT: r(key,value,session,transaction) or w(…) on a line"
+	case AWDIT:
+		return "AWDIT's tests: r or w, key and value on a line; --- ends a transaction, === a session"
 	}
 	return ""
 }
@@ -62,6 +72,10 @@ func ParseFormat(s string) (Format, error) {
 // whole; others may be parts of one.
 func (f Format) Ours() bool { return f == JSONL }
 
+// Complete reports whether a history in this format has every write, so that a read of any other
+// value is an anomaly.
+func (f Format) Complete() bool { return f.Ours() || f == Plume || f == AWDIT }
+
 // Detect tells the format from how the text begins.
 func Detect(text []byte) (Format, error) {
 	t, err := NewText(bytes.NewReader(text))
@@ -71,7 +85,7 @@ func Detect(text []byte) (Format, error) {
 	return t.Detect()
 }
 
-// Detect tells the format from how the text begins.
+// Detect returns the format that the beginning of the text has.
 func (t *Text) Detect() (Format, error) {
 	text := bytes.TrimSpace(t.buf)
 	line, _, _ := bytes.Cut(text, []byte("\n"))
@@ -82,6 +96,10 @@ func (t *Text) Detect() (Format, error) {
 	switch {
 	case len(text) == 0:
 		return "", errors.New("the history is empty; expected one operation or event per line")
+	case plumeStart.Match(line):
+		return Plume, nil
+	case awditStart.Match(text):
+		return AWDIT, nil
 	case kvLine.Match(line):
 		if !onlyTokens(text) {
 			return EDN, nil
@@ -144,7 +162,7 @@ func ReadAs(text []byte, f Format, shape Shape) (*History, error) {
 
 // Read reads the history in a format. The shape says what the values of Jepsen's events mean.
 func (t *Text) Read(f Format, shape Shape) (*History, error) {
-	if t.renamer != nil && (f == Etcd || f == KV || f == Operations) {
+	if t.renamer != nil && slices.Contains([]Format{Etcd, KV, Operations, Plume, AWDIT}, f) {
 		return nil, fmt.Errorf("the operations of the format %s have fixed names and cannot be renamed", f)
 	}
 	h, err := t.read(f, shape)
@@ -172,6 +190,10 @@ func (t *Text) read(f Format, shape Shape) (*History, error) {
 		return t.readLines(shape, true)
 	case Operations:
 		return t.readEtcdOperations()
+	case Plume:
+		return t.readPlume()
+	case AWDIT:
+		return t.readAWDIT()
 	}
 	return nil, fmt.Errorf("format %q is unknown", f)
 }

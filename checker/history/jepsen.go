@@ -18,9 +18,9 @@ import (
 // nemesis is no client, and its events are left out; where no event names a process,
 // there is one. The shape says what values mean.
 //
-// Histories may be partial. An operation that nobody answered stays open. An
-// answer without an invocation stands for an operation that began when its
-// process had ended the one before, or at the beginning. A failed operation saw
+// Histories may be partial. An operation without a response stays open. A
+// response without an invocation is an operation too, and its Timing marks the
+// missing times. If it also lacks a :process, it gets a client of its own. A failed operation saw
 // nothing, unless its :error says "condition failed": in Jepsen's histories a
 // cas also fails for other reasons. What a transaction of unknown outcome read is
 // kept; a nil there says nothing.
@@ -66,12 +66,15 @@ type jepsen struct {
 	firstValues         map[string]string // of some unused fields; see varies
 }
 
+// beforeAll is the place of the start of the history.
+const beforeAll = -1
+
 // process is one client of a history.
 type process struct {
 	name  string
-	open  *Op // nil when there is none
-	line  int // where that was invoked
-	ended int64
+	open  *Op    // nil when there is none
+	line  int    // where that was invoked
+	ended int64  // the place of its last response, or beforeAll
 	last  int64  // :time of its last event
 	index int64  // 1 + the :index of its last event
 	f     string // of the open operation
@@ -96,7 +99,7 @@ func (j *jepsen) skips(v *event) bool {
 	return f == Skip || j.shape == Logs && (f == "crash" || f == "debug-topic-partitions")
 }
 
-// event adds one event to the history, or notes that it is ignored.
+// event adds an event to the history, or notes that it is ignored.
 func (j *jepsen) event(v *event) error {
 	if j.skips(v) {
 		j.ignored.add("events of the operation " + v.fForm.String())
@@ -116,9 +119,14 @@ func (j *jepsen) event(v *event) error {
 		return fmt.Errorf(":type is %s; expected :invoke, :ok, :fail or :info", v.typForm)
 	}
 	asks := v.typ[0] == 'i' && v.typ[2] == 'v'
-	if p.open == nil && !asks && string(v.typ) != "ok" {
-		j.ignored.add(":fail and :info events without an invocation")
+	uninvoked := p.open == nil && !asks
+	if uninvoked && string(v.typ) != "ok" && !j.hasActions(v) {
+		j.ignored.add(":fail and :info events that are no operations of the model")
 		return nil
+	}
+	if uninvoked && v.process.isNil() {
+		// Nothing in the file says that this operation follows another.
+		p = &process{name: "p?" + strconv.Itoa(j.count), ended: beforeAll, last: -maxTime}
 	}
 	v.typForm.use()
 	v.process.use()
@@ -128,8 +136,16 @@ func (j *jepsen) event(v *event) error {
 	return j.account(v)
 }
 
-// pair begins or completes the operation of a process.
+// hasActions reports whether an event describes an operation. Tools also use :info for notes.
+func (j *jepsen) hasActions(v *event) bool {
+	actions, err := j.actions(v, false)
+	v.unuseActions()
+	return err == nil && len(actions) > 0
+}
+
+// pair begins or completes the operation of a process. A response without an invocation does both.
 func (j *jepsen) pair(v *event, p *process, asks bool) error {
+	uninvoked := p.open == nil && !asks
 	if index, ok := v.index.int(); ok {
 		j.indexFallsInProcess = j.indexFallsInProcess || index < p.index
 		p.index = index + 1
@@ -142,29 +158,33 @@ func (j *jepsen) pair(v *event, p *process, asks bool) error {
 			return errNotKeyed
 		}
 	}
-	j.ours = j.ours && v.id != nil
+	j.ours = j.ours && v.id != nil && !uninvoked // WriteEDN writes every invocation
 	if err := j.clock(v, asks); err != nil {
 		return err
 	}
 	place := int64(len(j.moments) - 1)
-	if t := j.moments[place].time; j.timed && !j.ours && !j.indexed && t < p.last {
-		return errDisorder
-	} else {
-		p.last = t
+	if now := &j.moments[place]; j.timed && !j.ours && now.time < p.last {
+		if !j.indexed {
+			return errDisorder
+		}
+		if uninvoked {
+			now.time = p.last
+			j.ignored.add(overruledTime)
+		}
 	}
+	p.last = j.moments[place].time
 	if asks {
 		if p.open != nil {
 			return fmt.Errorf("process %s invokes an operation while its operation of line %d is still open; a process runs one operation at a time (an :info event ends one that got no response)", p.name[1:], p.line)
 		}
 		return j.invoke(v, p, place)
 	}
-	if p.open == nil {
-		// The file lacks the invocation. It came after the answer before, at the latest
-		// with this one.
+	if uninvoked {
 		j.uninvoked++
-		if err := j.invoke(v, p, p.ended+1); err != nil {
+		if err := j.invoke(v, p, p.ended); err != nil {
 			return err
 		}
+		p.open.Timing = ReturnOnly
 	}
 	op := p.open
 	p.open, p.ended = nil, place
@@ -199,7 +219,7 @@ func (j *jepsen) process(f form) *process {
 	}
 	p := j.processes[string(name)]
 	if p == nil {
-		p = &process{name: "p" + string(name), ended: -1, last: -maxTime}
+		p = &process{name: "p" + string(name), ended: beforeAll, last: -maxTime}
 		j.processes[string(name)] = p
 	}
 	if ok {
@@ -229,7 +249,7 @@ func (j *jepsen) unnamed(v *event, first *process) *process {
 		}
 	}
 	if asks {
-		p := &process{name: fmt.Sprintf("%s.%d", first.name, len(j.nameless)), ended: -1, last: -maxTime}
+		p := &process{name: fmt.Sprintf("%s.%d", first.name, len(j.nameless)), ended: beforeAll, last: -maxTime}
 		j.nameless = append(j.nameless, p)
 		return p
 	}

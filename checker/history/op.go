@@ -202,6 +202,8 @@ type Op struct {
 	// Purpose separates the workload's requests from the simulator's own. Consistency checks ignore
 	// it, and history files do not store it.
 	Purpose Purpose
+	// Timing reports whether Call and Return were recorded. Our history files do not store it.
+	Timing Timing
 	// Err is what the client was told, empty for OK.
 	Err string
 	// TS is when the database says the operation executed.
@@ -226,6 +228,32 @@ const (
 	ForFinalCheck         // follows the workload
 )
 
+// Timing is the set of an operation's times that a file records. Where it lacks one, Call and Return
+// are bounds: the operation ran within them, after the earlier operations of its client.
+type Timing uint8
+
+const (
+	// CallAndReturn means that the file has the invocation, and the response if there was one.
+	CallAndReturn Timing = iota
+	// ReturnOnly means that the file lacks the invocation. Call is the time of the client's previous
+	// response, or the start of the history.
+	ReturnOnly
+	// SessionOnly means that the file gives only the order among the operations of the client. Call
+	// and Return span the whole history.
+	SessionOnly
+)
+
+// Interval returns the recorded times of the operation for display, such as "T+1.000000s … never".
+func (o *Op) Interval() string {
+	switch o.Timing {
+	case ReturnOnly:
+		return "? … " + Clock(o.Return)
+	case SessionOnly:
+		return "no times"
+	}
+	return Clock(o.Call) + " … " + Clock(o.Return)
+}
+
 // NotSent is the error of an open-loop request for which no client became free in time.
 const NotSent = "not sent: all clients were busy"
 
@@ -244,7 +272,7 @@ func (o *Op) End() int64 {
 	return Never
 }
 
-// String prints an operation on one line, for explanations.
+// String returns the operation on one line, for explanations.
 func (o *Op) String() string {
 	var b strings.Builder
 	b.Grow(128) // an operation of few actions takes no more
@@ -252,7 +280,7 @@ func (o *Op) String() string {
 	if o.Gateway != "" {
 		b.WriteString(" at " + o.Gateway)
 	}
-	b.WriteString(" [" + Clock(o.Call) + " … " + Clock(o.Return) + "] ")
+	b.WriteString(" [" + o.Interval() + "] ")
 	b.WriteString(o.Outcome.String())
 	if o.Stale {
 		b.WriteString(" stale")

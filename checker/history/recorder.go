@@ -12,8 +12,10 @@ type History struct {
 	Ignored []string
 	// Truncated is set if the run was stopped early, so that the history has no final reads.
 	Truncated bool
-	// Untimed is set if the file has no times, so that those of the operations only give their order.
+	// Untimed is set if the file has no times or no invocations, so that it shows no latencies.
 	Untimed bool
+	// Initial is the value of every key before its first write, if the file's format defines one.
+	Initial Value
 	// Lines maps the id of an operation to its first line in the file, where the reader knows it.
 	Lines map[int]int
 }

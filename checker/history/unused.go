@@ -196,21 +196,29 @@ func orderOfText(text string) (n int64, ok bool) {
 	return n, err == nil
 }
 
-// accountOrder accounts for the fields whose use depends on the whole file.
-func (j *jepsen) accountOrder() error {
+const overruledTime = "field :time where it contradicts :index"
+
+// accountOrder accounts for the fields whose use depends on the whole file. followsIndex says whether
+// :index overrules :time.
+func (j *jepsen) accountOrder(followsIndex bool) error {
 	switch {
 	case !j.timed && !j.indexed && j.times.back > 0:
 		return fmt.Errorf("history line %d: :time contradicts the order of the file, but would be ignored because some events have no number in it; give every event a number as its :time, or none", j.times.back)
 	case !j.timed && j.times.present > 0:
 		j.ignored["field :time, because some events have no number in it"] = j.times.present
-	case j.timed && j.indexed && !j.ours && j.times.back > 0:
-		j.ignored["field :time where it contradicts :index"] = j.overruledTimes()
+	case j.timed && followsIndex && !j.ours && j.times.back > 0:
+		j.ignored[overruledTime] += j.overruledTimes()
 	}
-	if !j.timed && j.indexes.back > 0 && j.indexes.numeric == len(j.moments) && !j.indexFallsInProcess {
+	// Without invocations, nothing depends on the order of the file across processes.
+	ordered := j.uninvoked < j.count
+	if ordered && !j.timed && j.indexes.back > 0 && j.indexes.numeric == len(j.moments) && !j.indexFallsInProcess {
 		return fmt.Errorf("history line %d: :index contradicts the order of the file, and would be ignored; sort the events by :index, or remove it", j.indexes.back)
 	}
 	if !j.indexed && j.indexes.present > 0 {
 		j.ignored["field :index, because it does not rise with every event"] = j.indexes.present
+	}
+	if j.indexed && !ordered && j.indexes.present > 0 {
+		j.ignored["field :index, because no operation has an invocation"] = j.indexes.present
 	}
 	if !j.ours && j.ids > 0 {
 		j.ignored["field :id"] += j.ids

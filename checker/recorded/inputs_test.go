@@ -103,6 +103,10 @@ func sampleIn(t *rapid.T, m Model, format history.Format) string {
 	case history.KV:
 		text := sampleText(Model{Shape: history.Strings}, "{:process %d, :type :%s, :f :%s, :key \"k\", :value %s}\n", "%s", odd, outcome)
 		return strings.NewReplacer(`"a"`, `"x 0 1 y"`, `"b"`, `"x 0 2 y"`, `"ab"`, `"x 0 1 yx 0 2 y"`).Replace(text)
+	case history.Plume:
+		return "w(1,2,0,0)\nw(3,4,0,0)\nr(1,2,1,1)\nr(3,4,1,1)\nw(1,5,1,-1)\n"
+	case history.AWDIT:
+		return "w 1 2\nw 3 4\n===\nr 1 2\n---\nr 3 4\n"
 	case history.Operations:
 		return `{"ClientId":1,"Input":{"Type":"txn","Txn":{"Conditions":[{"Key":"k","ExpectedRevision":0}],"OperationsOnSuccess":[{"Type":"put-operation","Put":{"Key":"k","Value":{"Value":"v","Hash":0}}}],"OperationsOnFailure":null}},"Call":1,"Output":{"Txn":{"Results":[{"KVs":null,"Deleted":0}]},"Revision":2},"Return":2}
 {"ClientId":2,"Input":{"Type":"range","Range":{"Start":"k","Limit":0,"Revision":0}},"Call":3,"Output":{"Range":{"KVs":[{"Key":"k","Value":{"Value":"v"},"ModRevision":0}],"Count":0},"Revision":2},"Return":4}`
