@@ -215,8 +215,8 @@ func (s *sets) reportLost(k *setHistory, r setRead, missed map[int64]bool) {
 	}
 	s.lost += len(lost)
 	p := problem{when: r.op.Return, key: k.key, ops: []int{r.op.ID}}
-	p.text = fmt.Sprintf("Set %s: op %d of %s [%s … %s], a final read of %d elements, lacks %d that were acknowledged before it began. The first of them:", k.key, r.op.ID, r.op.Client,
-		history.Clock(r.op.Call), history.Clock(r.op.Return), len(r.elems), len(lost))
+	p.text = fmt.Sprintf("Set %s: op %d of %s [%s], a final read of %d elements, lacks %d that were acknowledged before it began. The first of them:", k.key, r.op.ID, r.op.Client,
+		r.op.Interval(), len(r.elems), len(lost))
 	for i, a := range lost {
 		if i == 3 {
 			break
@@ -232,7 +232,7 @@ func (s *sets) content(k *setHistory, r setRead) map[int64]bool {
 	in := make(map[int64]bool, len(r.elems))
 	wrong := func(n int64, why string, ops ...int) {
 		s.problems = append(s.problems, problem{when: r.op.Return, key: k.key, ops: append([]int{r.op.ID}, ops...),
-			text: fmt.Sprintf("Set %s: op %d of %s [%s … %s] read the element %d, %s.", k.key, r.op.ID, r.op.Client, history.Clock(r.op.Call), history.Clock(r.op.Return), n, why)})
+			text: fmt.Sprintf("Set %s: op %d of %s [%s] read the element %d, %s.", k.key, r.op.ID, r.op.Client, r.op.Interval(), n, why)})
 	}
 	for _, n := range r.elems {
 		if in[n] {

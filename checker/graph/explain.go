@@ -84,9 +84,12 @@ func (a *analysis) explain(e hop) Edge {
 	case RW:
 		a.explainRW(e, &out, from, to)
 	case Session:
-		x := &a.h.Ops[e.from]
-		out.Text = fmt.Sprintf("the same session (%s) ran %s, which ended at %s, before it began %s at %s", strings.TrimSpace(x.Client+" "+x.Gateway),
-			from, history.Clock(x.Return), to, history.Clock(a.h.Ops[e.to].Call))
+		x, y := &a.h.Ops[e.from], &a.h.Ops[e.to]
+		session := strings.TrimSpace(x.Client + " " + x.Gateway)
+		out.Text = fmt.Sprintf("the same session (%s) ran %s before %s", session, from, to)
+		if y.Timing == history.CallAndReturn {
+			out.Text = fmt.Sprintf("the same session (%s) ran %s, which ended at %s, before it began %s at %s", session, from, history.Clock(x.Return), to, history.Clock(y.Call))
+		}
 	case RealTime:
 		a.explainTime(e, &out, from, to)
 	}

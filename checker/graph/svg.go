@@ -91,7 +91,7 @@ func linesOf(op *history.Op, keys ...string) []line {
 	if op.Outcome != history.OK {
 		head += " (" + op.Outcome.String() + ")"
 	}
-	out := []line{{"head", head}, {"quiet", history.Clock(op.Call) + " … " + history.Clock(op.Return)}}
+	out := []line{{"head", head}, {"quiet", op.Interval()}}
 	if !op.TS.IsZero() {
 		out = append(out, line{"quiet", "@" + op.TS.String()})
 	}
