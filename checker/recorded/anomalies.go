@@ -133,9 +133,12 @@ func (j *judgement) searchBehindCycles(v checker.Verdict, r graph.Result) checke
 	return v
 }
 
+// cycleNames returns the names of the cycles, without suffixes.
+func cycleNames() []string { return []string{"G0", "G1c", "G-single", "G-nonadjacent", "G2-item"} }
+
 // wantsCycles reports whether any cycle counts.
 func (o *Options) wantsCycles() bool {
-	return slices.ContainsFunc([]string{"G0", "G1c", "G-single", "G-nonadjacent", "G2-item"}, func(name string) bool {
+	return slices.ContainsFunc(cycleNames(), func(name string) bool {
 		return o.wanted(name) || o.wanted(name+"-session") || o.wanted(name+"-realtime")
 	})
 }

@@ -71,7 +71,8 @@ func Find(name string) (Model, error) {
 }
 
 // Judge checks a history. It returns an *OpError for an operation that the model cannot consume,
-// and another error for options that do not apply.
+// and another error for options that do not apply. If operations lack times, it uses only the order
+// that is known.
 func (m Model) Judge(h *history.History, o Options) ([]checker.Verdict, error) {
 	judge := m.judge
 	if own := m.own(h); own != nil {
@@ -98,16 +99,19 @@ func (m Model) Judge(h *history.History, o Options) ([]checker.Verdict, error) {
 	if err := m.consistent(&o); err != nil {
 		return nil, err
 	}
-	if o.Initial != "" {
-		h = withWords(h)
-		initial, _ := history.ParseValue(o.Initial, m.Shape, h.Words) // Accepts has parsed it
-		o.initial = &initial
+	h, err := m.withInitial(h, &o)
+	if err != nil {
+		return nil, err
 	}
 	if o.Steps == 0 {
 		o.Steps = DefaultSteps
 	}
 	o.Partial = o.Partial || o.Incomplete
 	h, unordered := withClientOrder(withFailedConditions(h))
+	if lacksTimes(h) {
+		h, judge = m.withKnownOrder(h, judge)
+		unordered = 0 // each session is checked in its order
+	}
 	vs := m.judgeAndVerify(h, o, judge)
 	vs = append(vs, judgeRevisions(h)...)
 	if checker.Worst(vs...) == checker.Violation {
@@ -132,6 +136,28 @@ func (m Model) Judge(h *history.History, o Options) ([]checker.Verdict, error) {
 	return vs, nil
 }
 
+// withInitial sets the initial value of the keys, from -initial or else from the file's format. It
+// returns h, or a copy that can hold that value.
+func (m Model) withInitial(h *history.History, o *Options) (*history.History, error) {
+	switch {
+	case o.Initial != "":
+		h = withWords(h)
+		initial, _ := history.ParseValue(o.Initial, m.Shape, h.Words) // Accepts has parsed it
+		o.initial = &initial
+	case h.Initial.IsNone():
+	case m.isOneOf(modelsWithInitial()...):
+		o.initial = &h.Initial
+	default:
+		return nil, fmt.Errorf("keys start at %s in this format, which the model %s does not support; use -model rw-register", h.Initial, m.Name)
+	}
+	return h, nil
+}
+
+// modelsWithInitial returns the names of the models whose keys can have an initial value.
+func modelsWithInitial() []string {
+	return []string{"register", "cas-register", "etcd-register", "kv", "multi-register", "rw-register", "counter", "pn-counter"}
+}
+
 // withWords returns h, or a copy that can hold words if h has none.
 func withWords(h *history.History) *history.History {
 	if h.Words != nil {
@@ -153,7 +179,7 @@ func (m Model) Accepts(o Options) error {
 	if o.Initial == "" {
 		return m.consistent(&o)
 	}
-	models := []string{"register", "cas-register", "etcd-register", "kv", "multi-register", "rw-register", "counter", "pn-counter"}
+	models := modelsWithInitial()
 	if !slices.Contains(models, m.Name) {
 		return fmt.Errorf("-initial does not apply to the model %s; it applies to %s", m.Name, strings.Join(models, ", "))
 	}
@@ -170,7 +196,7 @@ func (m Model) Accepts(o Options) error {
 	return m.consistent(&o)
 }
 
-// Only is the part of a history whose keys match a pattern, in which * stands for
+// Only returns the part of a history whose keys match a pattern, in which * stands for
 // any text; the empty pattern matches all. Of a scan that says what it covered the
 // keys that match are left; another stands or goes by the key at which it began.
 func Only(h *history.History, pattern string) *history.History {
@@ -184,7 +210,7 @@ func Only(h *history.History, pattern string) *history.History {
 		}
 		return history.Rows(slices.DeleteFunc(slices.Clone(v.Rows()), func(r history.Row) bool { return !match(r.Key) })...)
 	}
-	out := &history.History{Words: h.Words, Warnings: h.Warnings, Untimed: h.Untimed}
+	out := &history.History{Words: h.Words, Warnings: h.Warnings, Untimed: h.Untimed, Initial: h.Initial}
 	for _, op := range h.Ops {
 		var kept []history.Action
 		for _, a := range op.Actions {

@@ -47,6 +47,8 @@ type Options struct {
 	initial *history.Value // parsed
 	// missingIncrements lifts the upper bound on the reads of a counter.
 	missingIncrements bool
+	// sessionsOnly is set if the times of the history give only the order within each session.
+	sessionsOnly bool
 }
 
 // DefaultMinReadBack is the default of Options.MinReadBack.

@@ -102,11 +102,17 @@ func (o *Options) flaws(recorded origin.Writers) origin.Flaw {
 
 // judgeFutureReads rejects a read that ended before the write of its value began. The graph of
 // dependencies finds the other flaws under their own names, but this one only with real-time edges.
+// Without times, it rejects the reads that must have ended so early because of the sessions' order.
 func judgeFutureReads(h *history.History, o Options) []checker.Verdict {
 	if o.requires(noStaleReads) && !o.Skewed || !o.wanted("future-read") {
 		return nil
 	}
-	fs := originsOf(h).findings(origin.Future, o.initial)
+	var fs []checker.Finding
+	if o.sessionsOnly {
+		fs = futureReadCycle(h, o.initial)
+	} else {
+		fs = originsOf(h).findings(origin.Future, o.initial)
+	}
 	if len(fs) == 0 {
 		return nil
 	}
@@ -129,7 +135,8 @@ func limitUnwritten(h *history.History, o Options, v *checker.Verdict) {
 	lateReads, lateUnwritten, changes := 0, 0, false
 	s.eachRead(func(op *history.Op, key string, values []int64) {
 		at, written := overwrittenAt[key]
-		late := written && at < op.Call
+		// A read without times may have come after the write.
+		late := written && (at < op.Call || op.Timing == history.SessionOnly)
 		if late {
 			lateReads++
 		}

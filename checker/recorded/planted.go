@@ -26,7 +26,9 @@ func (m Model) judgeAndVerify(h *history.History, o Options, judge func(*history
 	if plant.Passed(verdicts) && o.Partial && !o.Incomplete && slices.ContainsFunc(first.Details, isWarning) {
 		limitUnwritten(h, o, first)
 	}
-	if plant.Passed(verdicts) {
+	if plant.Passed(verdicts) && lacksTimes(h) {
+		testLevelsInSessions(h, options, o, verdicts)
+	} else if plant.Passed(verdicts) {
 		testLevels(h, x, &o, verdicts)
 	}
 	if m.isOneOf("register", "cas-register", "etcd-register", "kv", "multi-register") {
@@ -36,6 +38,7 @@ func (m Model) judgeAndVerify(h *history.History, o Options, judge func(*history
 		countWatched(h, verdicts)
 	} else if m.countsReadBack() {
 		x.CountReadBack(verdicts)
+		requireCountedWrites(h, o, verdicts)
 	}
 	if plant.Passed(verdicts) && m.inputs().has(finalReads) && o.minReadBack() > 0 {
 		requireFinalReads(h, first, m.Name == "set")

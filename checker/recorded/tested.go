@@ -162,10 +162,13 @@ func (t *levelTest) conclude(v *checker.Verdict) {
 	t.reportGap(v, gap, why, requested)
 }
 
-// isExample reports whether the history is a few transactions with an anomaly. Its author asks
-// whether the model allows that anomaly, and ok is the answer.
+// isExample reports whether the history is a few transactions with an anomaly that its recorded order
+// shows. Its author asks whether the model allows that anomaly, and ok is the answer.
 func (t *levelTest) isExample() bool {
 	stronger := strictSerializable
+	if t.o.sessionsOnly {
+		stronger = sessionSerializable
+	}
 	if !t.Index.ObservesWrite() {
 		stronger = "serializable" // discarding all writes is no example of a stale read
 	}

@@ -39,9 +39,12 @@ keys and client names may have any type. The limits are 32 GB of text, and 64 MB
 
 With -partial true the history may lack operations, and no model reports a violation
 that a missing operation could explain. With -partial false it is complete, which is the
-default for jsonl. For other formats, by default, list-append and rw-register only warn
-of a value that no operation wrote (many make the verdict unknown), and the other models
-report it as a violation.
+default for jsonl, plume and awdit. For other formats, by default, list-append and
+rw-register only warn of a value that no operation wrote (many make the verdict unknown),
+and the other models report it as a violation.
+
+A history without invocations has the order of each client's operations, but not their
+real-time order. A model that needs real time then finds a violation or says unknown.
 
 Each field, line and flag is used or named after "ignored:". One that would be ignored
 but could change the verdict is an error. Independent objects have a :key, or values of
@@ -337,7 +340,7 @@ func (c *checking) judge(stdin io.Reader, file string) (*checked, error) {
 		ignored = append(ignored, fmt.Sprintf("steps on keys that do not match -keys (%d)", n))
 	}
 	o := c.options
-	o.Partial = !f.Format.Ours()
+	o.Partial = !f.Format.Complete()
 	o.Skewed = o.Skewed || f.Skewed
 	if c.partial != "" {
 		o.Partial, o.Incomplete = c.partial == "true", c.partial == "true"

@@ -92,7 +92,7 @@ func TestCheckNamesWhatItIgnores(t *testing.T) {
 		{"broadcast", broadcast + final(1, "[]") + final(2, "[1]"), run.ExitSafety, "missing from a final read"},
 		{"set-full", broadcast + final(1, "[]") + final(2, "[1]"), run.ExitSafety, "missing from a final read"},
 		{"register", strings.ReplaceAll(events(0, "write", "1", "ok", "1"), "}", " :rev 7}") + "{:process :nemesis :type :info :f :kill}\n{:process 1 :type :info :f :write :value 2}\n" +
-			events(0, "read", "nil", "ok", "1"), run.ExitOK, ":fail and :info events without an invocation (1), events of the nemesis (1), field :rev (2)"},
+			events(0, "read", "nil", "ok", "1"), run.ExitOK, "ignored: events of the nemesis (1), field :rev (2)"},
 		{"pn-counter", events(0, "add", "1", "ok", "1") + events(0, "read", "nil", "ok", "0") + final(0, "1"), run.ExitOK, "reads without :final? true (1)"},
 		{"register -keys 1", events(0, "write", "[1 1]", "ok", "[1 1]") + events(0, "write", "[2 1]", "ok", "[2 1]") + events(0, "read", "[1 nil]", "ok", "[1 1]"), run.ExitOK, "do not match -keys (1)"},
 	} {

@@ -24,8 +24,15 @@ type step struct {
 
 func (t *transaction) committed() bool { return t.op.Outcome == history.OK }
 
+// overlaps reports whether two transactions may have run at the same time.
 func (t *transaction) overlaps(other *transaction) bool {
-	return other != t && other.op.Call <= t.op.Return && t.op.Call <= other.op.Return
+	return other != t && !t.precedes(other) && !other.precedes(t)
+}
+
+// precedes reports whether t is known to have returned before the other began.
+func (t *transaction) precedes(other *transaction) bool {
+	timed := t.op.Timing != history.SessionOnly && other.op.Timing != history.SessionOnly
+	return t.op.Return < other.op.Call && (timed || t.op.Client == other.op.Client)
 }
 
 // load returns the first n transactions of the history.

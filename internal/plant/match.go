@@ -151,7 +151,7 @@ func (m *matcher) fitsChosen(r role, t *transaction) bool {
 		switch {
 		case other == t, !other.committed() && !t.committed(), r.concurrent && !t.overlaps(other):
 			return false
-		case slices.Contains(r.sees, i) && other.op.Call > t.op.Return: // no system reads the future
+		case slices.Contains(r.sees, i) && t.precedes(other): // no system reads the future
 			return false
 		case m.disjoint && slices.ContainsFunc(t.writes, func(key string) bool { return slices.Contains(other.writes, key) }):
 			return false

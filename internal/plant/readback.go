@@ -45,6 +45,7 @@ func (f fate) reason() string {
 }
 
 // CountReadBack records in the Sensitivity of a pass how many acknowledged writes were read back.
+// It leaves out the writes of registers that have no times, since no read is known to follow them.
 func (x *Index) CountReadBack(verdicts []checker.Verdict) {
 	i := slices.IndexFunc(verdicts, func(v checker.Verdict) bool { return v.Sensitivity != nil })
 	if i < 0 || !Passed(verdicts) {
@@ -55,7 +56,8 @@ func (x *Index) CountReadBack(verdicts []checker.Verdict) {
 	for _, k := range x.keys {
 		fateOf := x.fatesOf(k)
 		for _, w := range k.writes {
-			if w.isAcknowledged() && w.op.Purpose == history.ForWorkload {
+			countable := w.op.Timing != history.SessionOnly || x.isElement(w)
+			if countable && w.isAcknowledged() && w.op.Purpose == history.ForWorkload {
 				counts[fateOf(w)]++
 			}
 		}
@@ -92,18 +94,20 @@ func RequireReadBack(verdicts []checker.Verdict, percent float64, setting string
 	}
 }
 
+// isElement reports whether a write adds one element to a collection.
+func (x *Index) isElement(w *write) bool {
+	adds := w.f == history.Add || w.f == history.Append || x.options.Write == history.Add
+	return adds && len(elements(w.value)) == 1
+}
+
 // fatesOf returns the function that finds the fate of each acknowledged write of a key.
 func (x *Index) fatesOf(k *key) func(*write) fate {
 	var lastRead int64
 	for _, r := range k.reads {
 		lastRead = max(lastRead, r.op.Return)
 	}
-	isElement := func(w *write) bool {
-		adds := w.f == history.Add || w.f == history.Append || x.options.Write == history.Add
-		return adds && len(elements(w.value)) == 1
-	}
 	var fateOf func(*write) fate
-	if slices.ContainsFunc(k.writes, func(w *write) bool { return !isElement(w) }) {
+	if slices.ContainsFunc(k.writes, func(w *write) bool { return !x.isElement(w) }) {
 		fateOf = k.valueFates()
 	} else {
 		fateOf = k.elementFates()
