@@ -96,6 +96,14 @@ func (a *analysis) explain(e hop) Edge {
 	return out
 }
 
+// began describes the start of an operation, which is only a bound if the file lacks its invocation.
+func began(op *history.Op) string {
+	if op.Timing != history.CallAndReturn {
+		return "began no earlier than " + history.Clock(op.Call)
+	}
+	return "began at " + history.Clock(op.Call)
+}
+
 func (a *analysis) explainTime(e hop, out *Edge, from, to string) {
 	x, y := &a.h.Ops[e.from], &a.h.Ops[e.to]
 	if x.End() >= y.Call {
@@ -104,10 +112,10 @@ func (a *analysis) explainTime(e hop, out *Edge, from, to string) {
 			return
 		}
 		out.Via, out.Key = a.id(via), a.keys[key]
-		out.Text = fmt.Sprintf("%s read from %s the value that %s wrote to %s, and returned at %s, before %s began at %s", tn(out.Via), out.Key, from, out.Key, history.Clock(a.h.Ops[via].Return), to, history.Clock(y.Call))
+		out.Text = fmt.Sprintf("%s read from %s the value that %s wrote to %s, and returned at %s, before %s %s", tn(out.Via), out.Key, from, out.Key, history.Clock(a.h.Ops[via].Return), to, began(y))
 		return
 	}
-	out.Text = fmt.Sprintf("%s returned at %s, before %s began at %s", from, history.Clock(x.Return), to, history.Clock(y.Call))
+	out.Text = fmt.Sprintf("%s returned at %s, before %s %s", from, history.Clock(x.Return), to, began(y))
 	if key, ok := a.meet(e.from, e.to); ok {
 		out.Key = a.keys[key]
 		out.Text += ", and both access " + out.Key
