@@ -205,6 +205,9 @@ func (e *ednWriter) event(m moment) {
 		if op.Stale {
 			b = append(b, ", :stale true"...)
 		}
+		if op.Timing != CallAndReturn {
+			b = appendEDNString(append(b, ", :timing "...), timingNames[op.Timing])
+		}
 		if op.Kind != "" {
 			b = appendEDNString(append(b, ", :kind "...), op.Kind)
 		}

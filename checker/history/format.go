@@ -68,8 +68,7 @@ func ParseFormat(s string) (Format, error) {
 	return "", fmt.Errorf("format %q is unknown; use one of %s", s, strings.Trim(fmt.Sprint(Formats()), "[]"))
 }
 
-// Ours reports whether the format holds histories of our own runs, which are
-// whole; others may be parts of one.
+// Ours reports whether the format holds histories of our own runs.
 func (f Format) Ours() bool { return f == JSONL }
 
 // Complete reports whether a history in this format has every write, so that a read of any other

@@ -136,13 +136,6 @@ func (j *jepsen) event(v *event) error {
 	return j.account(v)
 }
 
-// hasActions reports whether an event describes an operation. Tools also use :info for notes.
-func (j *jepsen) hasActions(v *event) bool {
-	actions, err := j.actions(v, false)
-	v.unuseActions()
-	return err == nil && len(actions) > 0
-}
-
 // pair begins or completes the operation of a process. A response without an invocation does both.
 func (j *jepsen) pair(v *event, p *process, asks bool) error {
 	uninvoked := p.open == nil && !asks
@@ -476,38 +469,5 @@ func sameActions(was, told []Action) error {
 			return fmt.Errorf("step %d of the response is %s, but %s was invoked", i+1, told[i], was[i])
 		}
 	}
-	return nil
-}
-
-// ownFields reads what WriteEDN adds to Jepsen's events.
-func (j *jepsen) ownFields(op *Op, v *event) error {
-	if j.ours {
-		j.ids++
-		n, isInt := v.id.use().int()
-		if !isInt || n < 0 || n > 1<<40 {
-			return fmt.Errorf(":id is %s; expected an integer from 0", v.id)
-		}
-		op.ID = int(n)
-	}
-	if v.client != nil && j.ours {
-		if v.client.kind() != textNode {
-			return fmt.Errorf(":client is %s; expected a string", v.client)
-		}
-		op.Client = j.names.of(string(v.client.use()[0].text))
-	}
-	if v.node.name() != nil {
-		if v.node.kind() == textNode {
-			op.Gateway = j.names.of(string(v.node.use()[0].text))
-		} else {
-			op.Gateway = j.names.of(string(v.node.use().name()))
-		}
-	}
-	if v.sort != nil && v.sort.kind() == textNode && j.ours {
-		op.Kind = string(v.sort.use()[0].text)
-	}
-	if v.text != nil && v.text.kind() == textNode && j.ours {
-		op.Text = string(v.text.use()[0].text)
-	}
-	op.Stale = v.stale.useBool()
 	return nil
 }

@@ -15,7 +15,8 @@ import (
 //	{"id":0,"client":"c1","gateway":"n1","call":5,"return":9,"outcome":"ok","ts":"17,0","actions":[{"f":"cas","key":"x","arg":2,"expect":null,"result":1}]}
 //
 // A field that says nothing is left out: return when there was no answer, ts
-// when the database gave none, stale when false. A value is null for an absent
+// when the database gave none, stale when false, timing when call and return were
+// recorded. A value is null for an absent
 // key, an integer, a list, or {"rows":[["k",1],…]}. What was no integer in the file
 // that it came from is {"edn":"…"}. Bytes that are not UTF-8 in a name or error are
 // replaced.
@@ -50,6 +51,9 @@ func AppendJSON(b []byte, op *Op) []byte {
 	b = appendString(append(b, `,"outcome":`...), op.Outcome.String())
 	if op.Stale {
 		b = append(b, `,"stale":true`...)
+	}
+	if op.Timing != CallAndReturn {
+		b = appendString(append(b, `,"timing":`...), timingNames[op.Timing])
 	}
 	if op.Err != "" {
 		b = appendString(append(b, `,"err":`...), op.Err)

@@ -3,6 +3,7 @@ package history
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -202,7 +203,7 @@ type Op struct {
 	// Purpose separates the workload's requests from the simulator's own. Consistency checks ignore
 	// it, and history files do not store it.
 	Purpose Purpose
-	// Timing reports whether Call and Return were recorded. Our history files do not store it.
+	// Timing reports whether Call and Return were recorded.
 	Timing Timing
 	// Err is what the client was told, empty for OK.
 	Err string
@@ -242,6 +243,16 @@ const (
 	// and Return span the whole history.
 	SessionOnly
 )
+
+// timingNames are those in our history files, which leave out the default.
+var timingNames = [...]string{ReturnOnly: "return-only", SessionOnly: "session-only"}
+
+func parseTiming(f form) (Timing, error) {
+	if i := slices.Index(timingNames[:], string(f.name())); i > 0 {
+		return Timing(i), nil
+	}
+	return CallAndReturn, fmt.Errorf(`timing is %s; expected "return-only" or "session-only"`, f)
+}
 
 // Interval returns the recorded times of the operation for display, such as "T+1.000000s … never".
 func (o *Op) Interval() string {

@@ -139,7 +139,7 @@ type event struct {
 	typ, f                              []byte
 	process, time, index, value, error  form
 	id, client, node, stale, result, ts form
-	text, sort, final                   form
+	text, sort, final, timing           form
 	typForm, fForm, more, key           form
 	hasValue                            bool
 	// fields are all keys and values.
@@ -182,6 +182,8 @@ func eventOf(f form) (v event) {
 			v.final = x
 		case "stale":
 			v.stale = x
+		case "timing":
+			v.timing = x
 		case "result":
 			v.result = x
 		case "ts":
@@ -193,4 +195,42 @@ func eventOf(f form) (v event) {
 		}
 	}
 	return v
+}
+
+// ownFields reads what WriteEDN adds to Jepsen's events.
+func (j *jepsen) ownFields(op *Op, v *event) error {
+	if j.ours {
+		j.ids++
+		n, isInt := v.id.use().int()
+		if !isInt || n < 0 || n > 1<<40 {
+			return fmt.Errorf(":id is %s; expected an integer from 0", v.id)
+		}
+		op.ID = int(n)
+	}
+	if v.client != nil && j.ours {
+		if v.client.kind() != textNode {
+			return fmt.Errorf(":client is %s; expected a string", v.client)
+		}
+		op.Client = j.names.of(string(v.client.use()[0].text))
+	}
+	if v.node.name() != nil {
+		if v.node.kind() == textNode {
+			op.Gateway = j.names.of(string(v.node.use()[0].text))
+		} else {
+			op.Gateway = j.names.of(string(v.node.use().name()))
+		}
+	}
+	if v.sort != nil && v.sort.kind() == textNode && j.ours {
+		op.Kind = string(v.sort.use()[0].text)
+	}
+	if v.text != nil && v.text.kind() == textNode && j.ours {
+		op.Text = string(v.text.use()[0].text)
+	}
+	op.Stale = v.stale.useBool()
+	if v.timing == nil || !j.ours {
+		return nil
+	}
+	var err error
+	op.Timing, err = parseTiming(v.timing.use())
+	return err
 }

@@ -121,12 +121,16 @@ func (j *jsonl) op(text []byte) (op Op, err error) {
 			if !op.Stale && string(v[0].text) != "false" {
 				return op, fmt.Errorf("stale is %s; expected true or false", v)
 			}
+		case "timing":
+			if op.Timing, err = parseTiming(v); err != nil {
+				return op, err
+			}
 		case "actions":
 			if op.Actions, err = j.steps(v); err != nil {
 				return op, err
 			}
 		default:
-			return op, fmt.Errorf("field %q is unknown; the fields are id client gateway call return outcome stale err ts kind text actions", name)
+			return op, fmt.Errorf("field %q is unknown; the fields are id client gateway call return outcome stale timing err ts kind text actions", name)
 		}
 	}
 	if !called || op.ID < 0 {

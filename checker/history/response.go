@@ -16,6 +16,13 @@ func (j *jepsen) useIfInvoked(op *Op, v *event) {
 	}
 }
 
+// hasActions reports whether an event describes an operation. Tools also use :info for notes.
+func (j *jepsen) hasActions(v *event) bool {
+	actions, err := j.actions(v, false)
+	v.unuseActions()
+	return err == nil && len(actions) > 0
+}
+
 // unuseActions removes the marks that reader.actions has set.
 func (v *event) unuseActions() {
 	for _, f := range [...]form{v.fForm, v.value, v.key, v.result, v.more} {

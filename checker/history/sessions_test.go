@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"compress/gzip"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -131,13 +133,35 @@ func FuzzReadSessions(f *testing.F) {
 	})
 }
 
+// The copy of a history in a report must not turn bounds into recorded times.
+func TestCopiesKeepTiming(t *testing.T) {
+	h := &History{}
+	for i, timing := range []Timing{CallAndReturn, ReturnOnly, SessionOnly, SessionOnly} {
+		h.Ops = append(h.Ops, Op{ID: i, Client: "p0", Return: 9, Outcome: OK, Timing: timing, Actions: []Action{{F: Write, Key: "x", Arg: Int(1)}}})
+	}
+	for format, write := range map[Format]func(io.Writer, *History) error{JSONL: WriteJSONL, EDN: WriteEDN} {
+		var b bytes.Buffer
+		if err := write(&b, h); err != nil {
+			t.Fatal(err)
+		}
+		got, err := ReadAs(b.Bytes(), format, Transactions)
+		if err != nil || !slices.EqualFunc(got.Ops, h.Ops, func(a, b Op) bool { return a.String() == b.String() }) {
+			t.Errorf("%s: %v, %v from\n%s", format, got, err, &b)
+		}
+		misspelled := bytes.Replace(b.Bytes(), []byte("return-only"), []byte("return"), 1)
+		if _, err := ReadAs(misspelled, format, Transactions); err == nil {
+			t.Errorf("%s accepts an unknown timing", format)
+		}
+	}
+}
+
 // The reader gives an operation without an invocation only the bounds that the file proves.
 func TestResponsesWithoutInvocations(t *testing.T) {
 	for _, c := range []struct{ name, events, want string }{
 		{"sessions in turn", ":process 0 :type :ok|:process 0 :type :fail|:process 1 :type :info", "p0 ok 0..3000 no times|p0 fail 0..3000 no times|p1 info 0..3000 no times"},
 		{"no process", ":type :ok|:type :ok", "p?0 ok 0..2000 no times|p?1 ok 0..2000 no times"},
 		{"ids", ":process 0 :type :ok :id 9|:process 0 :type :fail :id 2", "p0 ok 0..2000 no times|p0 fail 0..2000 no times"},
-		{"an index is no time", ":process 0 :type :ok :index 1|:process 1 :type :ok :index 0", "p0 ok 0..2000 no times|p1 ok 0..2000 no times"},
+		{"an index is no time", ":process 0 :type :ok :index 0|:process 1 :type :ok :index 1", "p0 ok 0..2000 no times|p1 ok 0..2000 no times"},
 		{"times of responses", ":process 0 :type :ok :time 20|:process 0 :type :ok :time 40|:process 1 :type :ok :time 10", "p0 ok 10..20|p1 ok 10..10|p0 ok 20..40"},
 		{"times overrule line numbers", ":process 0 :type :ok :time 20 :index 0|:process 1 :type :ok :time 10 :index 1", "p0 ok 10..20|p1 ok 10..10"},
 		{"a clock steps back", ":process 0 :type :ok :time 20 :index 0|:process 0 :type :ok :time 10 :index 1", "p0 ok 20..20|p0 ok 20..20"},

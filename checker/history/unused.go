@@ -209,15 +209,13 @@ func (j *jepsen) accountOrder(followsIndex bool) error {
 	case j.timed && followsIndex && !j.ours && j.times.back > 0:
 		j.ignored[overruledTime] += j.overruledTimes()
 	}
-	// Without invocations, nothing depends on the order of the file across processes.
-	ordered := j.uninvoked < j.count
-	if ordered && !j.timed && j.indexes.back > 0 && j.indexes.numeric == len(j.moments) && !j.indexFallsInProcess {
+	if !j.timed && j.indexes.back > 0 && j.indexes.numeric == len(j.moments) && !j.indexFallsInProcess {
 		return fmt.Errorf("history line %d: :index contradicts the order of the file, and would be ignored; sort the events by :index, or remove it", j.indexes.back)
 	}
 	if !j.indexed && j.indexes.present > 0 {
 		j.ignored["field :index, because it does not rise with every event"] = j.indexes.present
 	}
-	if j.indexed && !ordered && j.indexes.present > 0 {
+	if j.indexed && j.uninvoked == j.count && j.indexes.present > 0 {
 		j.ignored["field :index, because no operation has an invocation"] = j.indexes.present
 	}
 	if !j.ours && j.ids > 0 {
