@@ -216,7 +216,10 @@ func requireCountedWrites(h *history.History, o Options, verdicts []checker.Verd
 // judgeObjects runs a model that has no notion of sessions: with the recorded times, and then with the
 // order of one client at a time.
 func (m Model) judgeObjects(h *history.History, o Options, judge judgeFunc) (_ []checker.Verdict, needsRealTime bool) {
-	needsRealTime = !m.isOneOf("unique-ids", "bank", "bank-negative-allowed", "long-fork", "sequential", "total-queue", "kafka")
+	if m.isOneOf("unique-ids", "bank", "bank-negative-allowed") { // they use no order at all
+		return judge(h, o), false
+	}
+	needsRealTime = !m.isOneOf("long-fork", "sequential", "total-queue", "kafka")
 	// A set may lack an element for a while, so a loss shows only in the read that came last.
 	isUsable := func(view *history.History) bool {
 		return !m.isOneOf("set", "set-full", "broadcast") || readsAreOrdered(view)

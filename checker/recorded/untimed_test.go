@@ -69,6 +69,8 @@ func TestTransactionsWithoutInvocations(t *testing.T) {
 	mostlyUnread := transactions(strings.Join(unread, "|") + "|1 [[:r 0 1]]")
 	runUntimed(t, []untimedCase{
 		{"the file lists the reader first", rw, readerFirst, level("read-committed"), ok, ""},
+		{"any read may have followed the write", rw, transactions("0 [[:r :a 1]]|1 [[:w :b 1]]|1 [[:w :a 1]]"), level("read-committed"), ok, ""},
+		{"sessions test a model", rw, transactions("0 [[:w :a 1]]|0 [[:r :a 1]]|1 [[:r :a 1]]"), level(sessionSerializable), ok, ""},
 		{"an aborted read", "list-append", responses("0 ok txn [[:append :k 1]]|1 fail txn [[:append :k 2]]|2 ok txn [[:r :k [1]]]|3 ok txn [[:r :k [1 2]]]"),
 			level("read-committed"), violation, "G1a"},
 		{"a write of unknown outcome is read", rw, responses("0 info txn [[:w :a 1]]|1 ok txn [[:r :a 1]]|1 ok txn [[:w :a 2]]"), Options{Consistency: "read-committed"}, ok, ""},
@@ -83,13 +85,15 @@ func TestTransactionsWithoutInvocations(t *testing.T) {
 		{"a read of its session's later write", rw, transactions("0 [[:r :a 1]]|0 [[:w :a 1]]|1 [[:r :a 1]]"), level("read-committed"), violation, "future-read"},
 		{"two sessions read each other's later writes", rw, transactions("2 [[:r :a 1]]|0 [[:r :a 1]]|0 [[:w :b 1]]|1 [[:r :b 1]]|1 [[:w :a 1]]"), level("serializable"), violation,
 			"op 1 read 1 from a; op 4 wrote it, which p1 ran after op 3"},
-		{"times of responses prove a stale read", rw, stale, Options{}, violation, "realtime"},
+		{"times of responses prove a stale read", rw, stale, Options{}, violation, "began no earlier than T+"},
 		{"times of responses prove a future read", rw, transactions("0 [[:r :a 1]] :time 10|1 [[:w :b 1]] :time 20|1 [[:w :a 1]] :time 30"), level("read-committed"), violation, "future-read"},
 		{"the reader may have begun early", rw, transactions("0 [[:w :a 1]] :time 10|1 [[:r :a nil]] :time 20|0 [[:r :a 1]] :time 30"), Options{}, unknown, "lacks the start of 3 operations"},
 		{"equal times keep sessions", rw, strings.ReplaceAll(missesOwn, "}", " :time 5}"), level(sessionSerializable), violation, "G-single-session"},
 		{"equal times do not order sessions", rw, strings.ReplaceAll(readerFirst, "}", " :time 5}"), level("read-committed"), ok, ""},
 		{"a mixed file", rw, readerFirst + string(serially("2 txn [[:w :c 1]]")), level("read-committed"), ok, ""},
 		{"a mixed file has the real time of its complete operations", rw, readerFirst + string(serially("2 txn [[:w :c 1]]", "3 txn [[:r :c nil]]")), Options{}, violation, "realtime"},
+		{"a write of unknown outcome may have begun too late", rw, string(serially("0 txn [[:w :a 1]]", "2 txn [[:r :a 1] [:r :b 5]]")) + responses("1 info txn [[:w :b 5]]"),
+			Options{Partial: true}, unknown, "real-time order was not tested"},
 		{"a value that may have followed a write", rw, transactions("0 [[:w :a 1]]|1 [[:r :a 7]]"), level("read-committed"), unknown, "initial values cannot explain"},
 		{"writes of registers are not counted", rw, mostlyUnread, level("read-committed"), ok, ""},
 		{"the user asks to count them", rw, mostlyUnread, Options{Consistency: "read-committed", MinReadBack: 5, HasMinReadBack: true}, unknown, "-min-read-back needs real time"},
@@ -101,8 +105,8 @@ func TestObjectsWithoutInvocations(t *testing.T) {
 	const ok, violation, unknown = checker.OK, checker.Violation, checker.Unknown
 	partial := Options{Partial: true}
 	var manyClients []string
-	for i := range 2 * (maxSessionViews + 1) {
-		manyClients = append(manyClients, fmt.Sprintf("%d ok generate %d", i/2, i))
+	for i := range maxSessionViews + 1 {
+		manyClients = append(manyClients, fmt.Sprintf("%d ok enqueue %[1]d|%[1]d ok dequeue %[1]d", i))
 	}
 	runUntimed(t, []untimedCase{
 		{"the file lists the reader first", "register", responses("0 ok read 2|0 ok read 2|1 ok write 1|1 ok write 2"), partial, unknown, "real-time order was not tested"},
@@ -113,11 +117,13 @@ func TestObjectsWithoutInvocations(t *testing.T) {
 		{"an unknown outcome that no read saw", "register", responses("1 info write 2") + string(serially("0 write 1", "0 read 1")), partial, ok, ""},
 		{"an unknown outcome that a read saw", "register", string(serially("0 write 1", "0 read 2")) + responses("1 info write 2"), partial, unknown, ""},
 		{"another client may have read last", "set-full", responses("0 ok add 1|0 ok read []|1 ok read [1]"), partial, unknown, ""},
+		{"a read without times may have been the last", "set-full", string(serially("0 add 1", "0 read []")) + responses("1 ok read [1]"), partial, unknown, ""},
 		{"the only reader", "set", responses("0 ok add 1|0 ok read []|1 ok add 2"), partial, violation, ""},
+		{"a model without order", "unique-ids", responses("0 ok generate 1|1 ok generate 2"), partial, ok, ""},
 		{"a model without real time", "total-queue", responses("0 ok dequeue 1|1 ok enqueue 1"), partial, ok, ""},
 		{"a dequeue before its client's enqueue", "total-queue", responses("0 ok dequeue 1|0 ok enqueue 1|1 ok enqueue 2|1 ok dequeue 2"), partial, violation, "before its write began"},
 		{"a failed dequeue may have come first", "total-queue", responses("0 ok enqueue 1|1 fail dequeue nil"), partial, unknown, ""},
-		{"too many clients", "unique-ids", responses(strings.Join(manyClients, "|")), partial, ok, "not checked: whether a read precedes its own client's write, for 1 client"},
+		{"too many clients", "total-queue", responses(strings.Join(manyClients, "|")), partial, ok, "not checked: whether a read precedes its own client's write, for 1 client"},
 	})
 }
 
@@ -140,6 +146,18 @@ func TestSessionFormats(t *testing.T) {
 	h, err := history.ReadAs([]byte(missesOwn), history.Plume, history.Transactions)
 	if err != nil || Only(h, "1").Initial.IsNone() {
 		t.Errorf("-keys loses the initial value: %v", err)
+	}
+}
+
+func TestEstimateTimes(t *testing.T) {
+	for clients, want := range map[string][]int64{"aabb": {0, viewLength / 2, 0, viewLength / 2}, "abba": {0, 1, 2, 3}} {
+		h := &history.History{}
+		for _, client := range clients {
+			h.Ops = append(h.Ops, history.Op{Client: string(client)})
+		}
+		if got := estimateTimes(h); !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", clients, got, want)
+		}
 	}
 }
 
