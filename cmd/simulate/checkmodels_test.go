@@ -86,6 +86,8 @@ func TestCheckNamesWhatItIgnores(t *testing.T) {
 		{"set", published, run.ExitUsage, "-rename"},
 		{"set -rename publish=add -rename stats=skip", published, run.ExitOK, "ignored: events of the operation :stats (2)"},
 		{"set -rename publish=add,stats=skip,fetch=read", published, run.ExitOK, "no operation is named fetch"},
+		{"rw-register -consistency read-committed", "w(1,1,0,0)\nr(1,1,1,1)\nr(2,7,1,2)\n", run.ExitSafety, "garbage-read"},
+		{"rw-register -consistency read-committed", "r 1 1\n===\nw 1 1\n", run.ExitOK, "read as awdit"},
 		{"set -rename publish", published, run.ExitUsage, "FROM=TO"},
 		{"list-append -rename push=append", events(0, "txn", "[[:push 1 1]]", "ok", "[[:push 1 1]]") + events(0, "txn", "[[:r 1 nil]]", "ok", "[[:r 1 [1]]]"), run.ExitOK, "ok"},
 		{"broadcast", broadcast + final(1, "[1]") + final(2, "[1]"), run.ExitOK, "in 2 final reads"},
