@@ -84,13 +84,24 @@ func (a *analysis) explain(e hop) Edge {
 	case RW:
 		a.explainRW(e, &out, from, to)
 	case Session:
-		x := &a.h.Ops[e.from]
-		out.Text = fmt.Sprintf("the same session (%s) ran %s, which ended at %s, before it began %s at %s", strings.TrimSpace(x.Client+" "+x.Gateway),
-			from, history.Clock(x.Return), to, history.Clock(a.h.Ops[e.to].Call))
+		x, y := &a.h.Ops[e.from], &a.h.Ops[e.to]
+		session := strings.TrimSpace(x.Client + " " + x.Gateway)
+		out.Text = fmt.Sprintf("the same session (%s) ran %s before %s", session, from, to)
+		if y.Timing == history.CallAndReturn {
+			out.Text = fmt.Sprintf("the same session (%s) ran %s, which ended at %s, before it began %s at %s", session, from, history.Clock(x.Return), to, history.Clock(y.Call))
+		}
 	case RealTime:
 		a.explainTime(e, &out, from, to)
 	}
 	return out
+}
+
+// began describes the start of an operation, which is only a bound if the file lacks its invocation.
+func began(op *history.Op) string {
+	if op.Timing != history.CallAndReturn {
+		return "began no earlier than " + history.Clock(op.Call)
+	}
+	return "began at " + history.Clock(op.Call)
 }
 
 func (a *analysis) explainTime(e hop, out *Edge, from, to string) {
@@ -101,10 +112,10 @@ func (a *analysis) explainTime(e hop, out *Edge, from, to string) {
 			return
 		}
 		out.Via, out.Key = a.id(via), a.keys[key]
-		out.Text = fmt.Sprintf("%s read from %s the value that %s wrote to %s, and returned at %s, before %s began at %s", tn(out.Via), out.Key, from, out.Key, history.Clock(a.h.Ops[via].Return), to, history.Clock(y.Call))
+		out.Text = fmt.Sprintf("%s read from %s the value that %s wrote to %s, and returned at %s, before %s %s", tn(out.Via), out.Key, from, out.Key, history.Clock(a.h.Ops[via].Return), to, began(y))
 		return
 	}
-	out.Text = fmt.Sprintf("%s returned at %s, before %s began at %s", from, history.Clock(x.Return), to, history.Clock(y.Call))
+	out.Text = fmt.Sprintf("%s returned at %s, before %s %s", from, history.Clock(x.Return), to, began(y))
 	if key, ok := a.meet(e.from, e.to); ok {
 		out.Key = a.keys[key]
 		out.Text += ", and both access " + out.Key

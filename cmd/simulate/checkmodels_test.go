@@ -86,13 +86,15 @@ func TestCheckNamesWhatItIgnores(t *testing.T) {
 		{"set", published, run.ExitUsage, "-rename"},
 		{"set -rename publish=add -rename stats=skip", published, run.ExitOK, "ignored: events of the operation :stats (2)"},
 		{"set -rename publish=add,stats=skip,fetch=read", published, run.ExitOK, "no operation is named fetch"},
+		{"rw-register -consistency read-committed", "w(1,1,0,0)\nr(1,1,1,1)\nr(2,7,1,2)\n", run.ExitSafety, "garbage-read"},
+		{"rw-register -consistency read-committed", "r 1 1\n===\nw 1 1\n", run.ExitOK, "read as awdit"},
 		{"set -rename publish", published, run.ExitUsage, "FROM=TO"},
 		{"list-append -rename push=append", events(0, "txn", "[[:push 1 1]]", "ok", "[[:push 1 1]]") + events(0, "txn", "[[:r 1 nil]]", "ok", "[[:r 1 [1]]]"), run.ExitOK, "ok"},
 		{"broadcast", broadcast + final(1, "[1]") + final(2, "[1]"), run.ExitOK, "in 2 final reads"},
 		{"broadcast", broadcast + final(1, "[]") + final(2, "[1]"), run.ExitSafety, "missing from a final read"},
 		{"set-full", broadcast + final(1, "[]") + final(2, "[1]"), run.ExitSafety, "missing from a final read"},
 		{"register", strings.ReplaceAll(events(0, "write", "1", "ok", "1"), "}", " :rev 7}") + "{:process :nemesis :type :info :f :kill}\n{:process 1 :type :info :f :write :value 2}\n" +
-			events(0, "read", "nil", "ok", "1"), run.ExitOK, ":fail and :info events without an invocation (1), events of the nemesis (1), field :rev (2)"},
+			events(0, "read", "nil", "ok", "1"), run.ExitOK, "ignored: events of the nemesis (1), field :rev (2)"},
 		{"pn-counter", events(0, "add", "1", "ok", "1") + events(0, "read", "nil", "ok", "0") + final(0, "1"), run.ExitOK, "reads without :final? true (1)"},
 		{"register -keys 1", events(0, "write", "[1 1]", "ok", "[1 1]") + events(0, "write", "[2 1]", "ok", "[2 1]") + events(0, "read", "[1 nil]", "ok", "[1 1]"), run.ExitOK, "do not match -keys (1)"},
 	} {
