@@ -74,7 +74,7 @@ func TestDrawnRacesArePinned(t *testing.T) {
 
 func expectPinned(t *testing.T, r *Resolved) {
 	t.Helper()
-	opt := Options{Until: sim.Time(6 * time.Second)}
+	opt := Options{Until: sim.Time(9 * time.Second)}
 	drawn, err := Run(r, opt)
 	if err != nil {
 		t.Fatal(err)

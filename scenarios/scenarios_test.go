@@ -166,7 +166,7 @@ func check(t *testing.T, r *Resolved) {
 		t.Fatal(err)
 	}
 	again.Scenario = r.Scenario
-	again.choices = r.choices // they describe [vary], which a pinned scenario does not have
+	again.choices, again.shape = r.choices, r.shape // they describe draws, which a pinned scenario does not make
 	if !reflect.DeepEqual(again, r) {
 		t.Fatalf("%s, seed %d: pinned as\n%s\nit became\n%+v\nnot\n%+v", s.Name, r.Seed, pinned, again, r)
 	}

@@ -195,7 +195,8 @@ func TestPlanFlagCoversOnlyNewFaults(t *testing.T) {
 
 func TestDrawnPlanIsCutAlikeInItsReplay(t *testing.T) {
 	cut := 0
-	for seed := range uint64(24) {
+	// The first seeds have all shapes of plans. A fault that is cut short is rare.
+	for seed := uint64(0); seed < 12 || cut == 0 && seed < 200; seed++ {
 		q := run.Request{Scenario: "disks", Seed: seed + 1}
 		drawn, _, err := Scenarios{}.Prepare(q)
 		if err != nil {

@@ -37,7 +37,7 @@ func TestFlagsAdaptTheWindow(t *testing.T) {
 
 // A run that is cut has the verdicts of the history checks, and none on liveness.
 func TestPrefixOfDatabaseIsJudged(t *testing.T) {
-	r, err := Scenarios{}.Run(run.Request{Scenario: "calm", Seed: 1, Until: 5 * time.Second})
+	r, err := Scenarios{}.Run(run.Request{Scenario: "calm", Seed: 1, Until: 6 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -297,6 +297,8 @@ func (r *replayer) exec(sql string, rollBack bool) *Result {
 		if rollBack || res.Failed() {
 			r.control("ROLLBACK TO SAVEPOINT replay")
 		}
+		// After some DDL statements, PostgreSQL fails in a nested savepoint with an internal error.
+		r.control("RELEASE SAVEPOINT replay")
 		return res
 	}
 	if rollBack {
