@@ -129,7 +129,7 @@ func (p *snapshots) take(t env.Task, in *incoming, c *SnapshotChunk) error {
 	in.snap.Chunks = append(in.snap.Chunks, c.Data)
 	p.hold(in, int64(len(c.Data)))
 	in.received += int64(len(c.Data))
-	if !p.s.space.fitsSnapshot(in) {
+	if !p.s.space.fitsSnapshot(in, c.Last) {
 		return errors.New("too little room on the disk")
 	}
 	if in.held <= p.memory && (!c.Last || in.snap.Stage == nil) {

@@ -21,7 +21,7 @@ const (
 	HasSpace   Fullness = iota // the whole reserve is free
 	NearlyFull                 // the space that is left is for deletions and the system's own writes
 	Full                       // under half is free, which is too little for the tombstones of deletions
-	Exhausted                  // under an eighth is free, and followers take no entries at all
+	Exhausted                  // under an eighth is free; followers take no entries, and leaseholders only remove data
 )
 
 // SpaceReserve defines the free space that user data may not take.
@@ -75,6 +75,8 @@ type spaceGuard struct {
 	reserve SpaceReserve
 
 	capacity, available int64 // as last measured
+	// accepted is the space that the writes of this tick and of the last one may still take.
+	accepted [2]int64
 	// peakData is the highest size of all replicas since the last call of Engine.Reclaim.
 	peakData int64
 }
@@ -102,6 +104,22 @@ func (g *spaceGuard) fullnessAfter(n int64) Fullness {
 		g.measure()
 	}
 	return g.reserve.Fullness(g.capacity, g.available-n)
+}
+
+// exhausts reports whether n more bytes would exhaust the disk. Recent writes count in full, because
+// they reach the disk only as they are synced, applied and flushed.
+func (g *spaceGuard) exhausts(n int64) bool {
+	return g.fullnessAfter(g.accepted[0]+g.accepted[1]+n) == Exhausted
+}
+
+// accept sets space aside for a write of a given size, and reports false if it would exhaust the disk.
+func (g *spaceGuard) accept(size int) bool {
+	need := writeAmplification * int64(size)
+	if g.exhausts(need) {
+		return false
+	}
+	g.accepted[0] += need
+	return true
 }
 
 // fullnessOf returns the level of any store.
@@ -157,6 +175,7 @@ func (g *spaceGuard) rangeFullnessWith(d *kv.RangeDescriptor, own Fullness) Full
 // tick publishes a new level, and reclaims the space of removed data if the disk needs it.
 func (g *spaceGuard) tick() {
 	g.measure()
+	g.accepted = [2]int64{0, g.accepted[0]}
 	id := g.s.cfg.StoreID
 	own := g.fullnessOf(id)
 	if g.view != nil && g.view.Fullness(id) != own {
@@ -220,27 +239,35 @@ func (g *spaceGuard) admit(t env.Task, r *replica.Replica, ba *kv.BatchRequest) 
 	if r.Gone() || !r.HoldsLease() {
 		return nil
 	}
-	tooLarge := g.fullnessAfter(writeAmplification*int64(ba.Size())) == Exhausted
-	switch level := g.rangeFullness(r.Desc()); {
-	case level <= limit && g.fullnessOf(g.s.cfg.StoreID) > limit:
-		g.shedLease(t, r, level)
-		return kv.Errorf(kv.NodeUnavailable, "the disk of s%d is nearly full", g.s.cfg.StoreID)
-	case level > limit || tooLarge:
-		g.s.cfg.Env.Probe(rules.WriteRefusedForSpace)
-		return kv.DiskFullError(r.RangeID())
+	own := g.fullnessAfter(0)
+	level := g.rangeFullness(r.Desc())
+	if level <= limit && own <= limit && g.accept(ba.Size()) {
+		return nil
 	}
-	return nil
+	// Voters with more space can serve the batch. The system's own writes have no client to fail to.
+	othersHaveSpace := level <= limit && level < own
+	if othersHaveSpace {
+		g.shedLease(t, r, level)
+	}
+	if othersHaveSpace || limit == Full {
+		return kv.Errorf(kv.NodeUnavailable, "the disk of s%d is nearly full", g.s.cfg.StoreID)
+	}
+	g.s.cfg.Env.Probe(rules.WriteRefusedForSpace)
+	return kv.DiskFullError(r.RangeID())
 }
 
 var firstUserKey = keys.TablePrefix(keys.FirstUserTable)
 
-// highestFullnessFor returns the highest level at which a batch is served. Reads, writes of system
-// keys, the ends of transactions and garbage collection are always served.
+// highestFullnessFor returns the highest level at which a batch is served. Reads and
+// removals are always served. Writes of system keys and the ends of transactions stop last, but they
+// must stop: even refused transactions leave records.
 func highestFullnessFor(ba *kv.BatchRequest) Fullness {
 	limit := Exhausted
 	for _, q := range ba.Requests {
 		switch m := q.Method(); {
+		case m.ReadsOnly(), removesData(q):
 		case !m.Intents() || q.Span().Key.Less(firstUserKey):
+			limit = min(limit, Full)
 		case m == kv.Delete || m == kv.DeleteRange:
 			limit = NearlyFull
 		default:
@@ -267,10 +294,9 @@ func (g *spaceGuard) drops(r *replica.Replica, m *raftpb.Message) bool {
 	if !g.isTight() || m.Type != raftpb.MsgApp || len(m.Entries) == 0 {
 		return false
 	}
-	tooLarge := g.fullnessAfter(writeAmplification*int64(m.Size())) == Exhausted
 	// A leaseholder must follow the log, or it could neither serve nor transfer its lease.
-	isSpare := g.fullnessOf(g.s.cfg.StoreID) > g.rangeFullness(r.Desc()) && !r.HoldsLease()
-	if tooLarge || isSpare {
+	isSpare := g.fullnessAfter(0) > g.rangeFullness(r.Desc()) && !r.HoldsLease()
+	if isSpare || !g.accept(m.Size()) {
 		g.s.cfg.Env.Probe(rules.FollowerPausedForSpace)
 		return true
 	}
@@ -278,8 +304,9 @@ func (g *spaceGuard) drops(r *replica.Replica, m *raftpb.Message) bool {
 }
 
 // fitsSnapshot reports whether there is space for the part of a snapshot that has arrived. A snapshot
-// may take a part of the reserve if the range has no quorum with more space.
-func (g *spaceGuard) fitsSnapshot(in *incoming) bool {
+// may take a part of the reserve if the range has no quorum with more space. Once it is complete, its
+// space is set aside.
+func (g *spaceGuard) fitsSnapshot(in *incoming, isComplete bool) bool {
 	g.measure() // a snapshot can be much larger than the reserve
 	need := in.held
 	if in.snap.Stage == nil && in.held <= g.s.snapshots.memory {
@@ -288,5 +315,9 @@ func (g *spaceGuard) fitsSnapshot(in *incoming) bool {
 	level := g.fullnessAfter(need)
 	old := g.s.Replica(in.snap.RangeID)
 	freesSpace := old != nil && in.received < old.State().Stats.Total()
-	return level < Exhausted && (freesSpace || level <= g.rangeFullnessWith(in.snap.Desc, level))
+	fits := !g.exhausts(need) && (freesSpace || level <= g.rangeFullnessWith(in.snap.Desc, level))
+	if fits && isComplete {
+		g.accepted[0] += need
+	}
+	return fits
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"simulacrum/cluster/sqltest"
+	"simulacrum/db/keys"
 	"simulacrum/db/rules"
 	"simulacrum/db/store"
 	"simulacrum/sim/env"
@@ -132,6 +133,7 @@ func TestOneFullDisk(t *testing.T) {
 		f.run("TRUNCATE t")
 		f.await("the space is free", f.allHaveSpace)
 		f.w.Cluster.Crash("n2")
+		f.w.Sleep(time.Second) // a write that is sent at the crash has an unknown outcome
 		f.run("INSERT INTO t VALUES (0, 'needs n1')")
 	})
 }
@@ -174,5 +176,33 @@ func TestSnapshotUsesReserveForQuorum(t *testing.T) {
 	f.w.Sleep(10 * time.Second)
 	if got := f.insert(1); got != "" && !strings.HasPrefix(got, "error 53100") || held() < smallDisk/4 {
 		t.Errorf("got %q, and n3 has %d bytes", got, held())
+	}
+}
+
+// Writes that the guard has accepted reach the disk later, and those of system keys have no other limit.
+func TestNoWritesFillTheDisk(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		table uint64
+		pause time.Duration
+	}{{"a burst", keys.FirstUserTable + 100, 0}, {"system keys", keys.FirstUserTable - 1, 100 * time.Millisecond}} {
+		t.Run(c.name, func(t *testing.T) {
+			f := newDiskFillerWith(t, nil, smallDisk)
+			db, written, ended := f.w.Cluster.Nodes()[0].Server().DB(), 0, 0
+			for i := range rowsPerSmallDisk {
+				f.env.Go("write", func(task env.Task) {
+					_ = task.Sleep(time.Duration(i) * c.pause)
+					_, err := db.Put(task, fmt.Append(keys.TablePrefix(c.table), i), make([]byte, smallDisk/rowsPerSmallDisk))
+					if err == nil {
+						written++
+					}
+					ended++
+				})
+			}
+			f.await("the writes end", func() bool { return ended == rowsPerSmallDisk })
+			if written < rowsPerSmallDisk/8 || written == rowsPerSmallDisk {
+				t.Errorf("%d of %d writes succeeded", written, rowsPerSmallDisk)
+			}
+		})
 	}
 }
