@@ -31,6 +31,7 @@ func Registers(h *history.History, o Options) RegisterResult {
 	if o.SkewExceeded {
 		// The search knows no reads that may be stale.
 		out.Verdicts, out.Keys = []Verdict{t.verdict(true)}, t.keys
+		out.Verdicts[0].Anomalies = registerAnomalies(h, &o, t.keys, func(string) bool { return false })
 		out.PictureKey = pictureKey(t.keys, nil)
 		return out
 	}
@@ -64,9 +65,12 @@ func Registers(h *history.History, o Options) RegisterResult {
 	}
 	v := t.verdict(false)
 	v.Counts = append(v.Counts, Count{"keys also searched", int64(len(cross))})
+	noOrder := func(key string) bool { return bySearch[key].Valid == Violation }
+	v.Anomalies = registerAnomalies(h, &o, t.keys, noOrder)
 	out.Verdicts, out.Keys = []Verdict{v}, t.keys
 	if len(out.Searched) > 0 {
 		sv := searchVerdict(out.Searched)
+		sv.Anomalies = registerAnomalies(h, &o, out.Searched, noOrder)
 		out.Verdicts = append(out.Verdicts, sv)
 	}
 	if len(cross) > 0 {

@@ -176,21 +176,32 @@ func (c *counter) bounds(k *keyHistory, adds []addition, reads []*keyOp, start, 
 		at[r].low += possible.low
 		at[r].high += possible.high
 	}
+	isSettled := func(r *keyOp) bool { return r.op.Purpose == history.ForFinalCheck }
+	isSettledAndComplete := func(r *keyOp) bool {
+		n, _ := k.values.number(r.seen)
+		return isSettled(r) && n >= at[r].low
+	}
 	for _, r := range reads {
 		n, isInt := k.values.number(r.seen)
 		p := at[r]
 		text := ""
+		var kind AnomalyKind
 		switch {
 		case !isInt:
-			text = "not a number"
+			kind, text = GarbageRead, "not a number"
 		case n < p.low:
+			// Only a counter that stays too low has lost an increment for certain.
+			kind = StaleRead
+			if isSettled(r) && !slices.ContainsFunc(reads, isSettledAndComplete) {
+				kind = LostWrite
+			}
 			text = fmt.Sprintf("less than %d, the sum of the increments acknowledged before it began: an increment was lost", p.low)
 		case n > p.high && !c.unbounded:
 			text = fmt.Sprintf("more than %d, the sum of all increments attempted before it ended: a duplicate or failed increment was counted", p.high)
 		default:
 			continue
 		}
-		c.problems = append(c.problems, problem{when: r.end, key: k.key, ops: []int{r.op.ID},
+		c.problems = append(c.problems, problem{when: r.end, key: k.key, ops: []int{r.op.ID}, kind: kind,
 			text: fmt.Sprintf("Key %s: %s returned %s, %s.", k.key, r.op, k.values.String(r.seen), text)})
 	}
 	return final
@@ -208,7 +219,7 @@ func (c *counter) results(k *keyHistory, adds []addition) {
 	by := map[int64]*keyOp{}
 	for _, a := range known {
 		if o := by[a.result]; o != nil {
-			c.problems = append(c.problems, problem{when: a.o.end, key: k.key, ops: []int{o.op.ID, a.o.op.ID},
+			c.problems = append(c.problems, problem{when: a.o.end, key: k.key, ops: []int{o.op.ID, a.o.op.ID}, kind: LostUpdate,
 				text: fmt.Sprintf("Key %s: two increments returned %d, so one was lost.\n  %s\n  %s", k.key, a.result, o.op, a.o.op)})
 		}
 		by[a.result] = a.o
@@ -225,7 +236,7 @@ func (c *counter) results(k *keyHistory, adds []addition) {
 			}
 		}
 		if top != nil && a.result < top.result {
-			c.problems = append(c.problems, problem{when: a.o.end, key: k.key, ops: []int{top.o.op.ID, a.o.op.ID},
+			c.problems = append(c.problems, problem{when: a.o.end, key: k.key, ops: []int{top.o.op.ID, a.o.op.ID}, kind: StaleRead,
 				text: fmt.Sprintf("Key %s: an increment returned %d after another had already returned %d.\n  %s\n  %s", k.key, a.result, top.result, top.o.op, a.o.op)})
 		}
 	}

@@ -214,7 +214,7 @@ func (s *sets) reportLost(k *setHistory, r setRead, missed map[int64]bool) {
 		}
 	}
 	s.lost += len(lost)
-	p := problem{when: r.op.Return, key: k.key, ops: []int{r.op.ID}}
+	p := problem{when: r.op.Return, key: k.key, ops: []int{r.op.ID}, kind: LostWrite}
 	p.text = fmt.Sprintf("Set %s: op %d of %s [%s … %s], a final read of %d elements, lacks %d that were acknowledged before it began. The first of them:", k.key, r.op.ID, r.op.Client,
 		history.Clock(r.op.Call), history.Clock(r.op.Return), len(r.elems), len(lost))
 	for i, a := range lost {
@@ -230,24 +230,24 @@ func (s *sets) reportLost(k *setHistory, r setRead, missed map[int64]bool) {
 // content returns the elements of a read. It reports duplicates, and those that no add explains.
 func (s *sets) content(k *setHistory, r setRead) map[int64]bool {
 	in := make(map[int64]bool, len(r.elems))
-	wrong := func(n int64, why string, ops ...int) {
-		s.problems = append(s.problems, problem{when: r.op.Return, key: k.key, ops: append([]int{r.op.ID}, ops...),
+	wrong := func(kind AnomalyKind, n int64, why string, ops ...int) {
+		s.problems = append(s.problems, problem{when: r.op.Return, key: k.key, ops: append([]int{r.op.ID}, ops...), kind: kind,
 			text: fmt.Sprintf("Set %s: op %d of %s [%s … %s] read the element %d, %s.", k.key, r.op.ID, r.op.Client, history.Clock(r.op.Call), history.Clock(r.op.Return), n, why)})
 	}
 	for _, n := range r.elems {
 		if in[n] {
-			wrong(n, "twice")
+			wrong(DuplicateWrite, n, "twice")
 			continue
 		}
 		in[n] = true
 		v := origin.Value{Key: k.key, N: n}
 		switch add := s.writers[v]; s.writers.Check(v, r.op.Return) {
 		case origin.Unwritten:
-			wrong(n, "which no client added")
+			wrong(GarbageRead, n, "which no client added")
 		case origin.Failed:
-			wrong(n, fmt.Sprintf("whose add (op %d) failed", add.ID), add.ID)
+			wrong(AbortedRead, n, fmt.Sprintf("whose add (op %d) failed", add.ID), add.ID)
 		case origin.Future:
-			wrong(n, fmt.Sprintf("which op %d began to add only later", add.ID), add.ID)
+			wrong(GarbageRead, n, fmt.Sprintf("which op %d began to add only later", add.ID), add.ID)
 		}
 	}
 	return in

@@ -114,6 +114,9 @@ type Verdict struct {
 	InputError *InputError `json:"input_error,omitempty"`
 	// Summary is one line.
 	Summary string `json:"summary"`
+	// Anomalies are what a violation consists of, the one of the first example first. If a check
+	// lists none, its name implies the kind. A pass lists those that it has seen and tolerated.
+	Anomalies []Anomaly `json:"anomalies,omitempty"`
 	// Headline is set by a check whose purpose is to measure. A report shows it as a figure.
 	Headline *Measurement `json:"headline,omitempty"`
 	// Counts say how much the verdict rests on, in a fixed order.
@@ -141,6 +144,11 @@ type Verdict struct {
 	Sensitivity *Sensitivity `json:"sensitivity,omitempty"`
 	// Consistency is set by the checks of a consistency model.
 	Consistency *Consistency `json:"consistency,omitempty"`
+	// Survivals has an entry for each write whose loss a passing check would have reported. It
+	// reaches from the write's acknowledgment to the start of the last read that confirmed it.
+	Survivals []Window `json:"-"`
+	// Failovers are the faults that a check of failover has judged.
+	Failovers []Failover `json:"-"`
 	// Certificate is the evidence of a pass: the ids of the operations in a serial
 	// order that explains what each saw. Nil when there is none to give.
 	Certificate []int `json:"-"`
@@ -224,10 +232,12 @@ type problem struct {
 	ops  []int
 	// wrongOps are those of ops whose results are wrong, if that is known.
 	wrongOps []int
+	// kind is empty if the problem is none of the known anomalies.
+	kind AnomalyKind
 }
 
-// report turns problems into the details and witnesses of a verdict, in order of
-// the time at which each became evident; the first is its figure.
+// report turns problems into the anomalies, details and witnesses of a verdict. It orders them by
+// the time at which each became evident, and makes the first the verdict's figure.
 func (v *Verdict) report(ps []problem) {
 	sort.SliceStable(ps, func(i, j int) bool {
 		a, b := &ps[i], &ps[j]
@@ -241,6 +251,11 @@ func (v *Verdict) report(ps []problem) {
 	})
 	if len(ps) > 0 {
 		v.WrongOps = ps[0].wrongOps
+	}
+	for _, p := range ps {
+		if p.kind != "" {
+			v.AddAnomaly(p.kind, p.when)
+		}
 	}
 	seen := map[int]bool{}
 	var figures []Figure

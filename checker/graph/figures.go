@@ -63,3 +63,31 @@ func caption(c *Cycle) string {
 	}
 	return fmt.Sprintf("No serial order exists: it would need %s before %s again.", b.String(), tn(c.Edges[0].From))
 }
+
+// addAnomalies records the kinds of the anomalies, in the order of the figures.
+func (a *analysis) addAnomalies(v *checker.Verdict, figures []checker.Figure) {
+	for _, f := range figures {
+		for i := range a.found {
+			if x := &a.found[i]; x.Name == f.Name && !x.Warning {
+				v.AddAnomaly(checker.AnomalyKind(x.provenName()), a.evident(x.Ops))
+			}
+		}
+	}
+}
+
+// provenName returns the name that holds whatever the order of writes was. If the cases of an
+// anomaly are different cycles, that is the mildest cycle with the edges of time that any needs.
+func (x *Anomaly) provenName() string {
+	someCase := func(is func(name string) bool) bool {
+		return is(x.Name) || slices.ContainsFunc(x.Cases, func(c *Cycle) bool { return is(c.Name) })
+	}
+	if !someCase(func(name string) bool { return name != x.Name }) {
+		return x.Name
+	}
+	for _, suffix := range []string{realTimeSuffix, sessionSuffix} {
+		if someCase(func(name string) bool { return strings.HasSuffix(name, suffix) }) {
+			return "G2-item" + suffix
+		}
+	}
+	return "G2-item"
+}

@@ -272,6 +272,7 @@ func (a *analysis) result(g *csr, c *condensed, r *Result) {
 	v.Report(fs)
 	figures, first := a.figures(names)
 	v.Illustrate(figures)
+	a.addAnomalies(&v, figures)
 	if first != "" { // what is shown first is told first
 		v.Details = slices.Insert(slices.DeleteFunc(v.Details, func(d string) bool { return d == first }), 0, first)
 	}

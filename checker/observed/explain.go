@@ -89,10 +89,12 @@ func (j *judgement) explain(v *checker.Verdict, h *history.History) {
 	r := graph.Registers(part, options)
 	if r.Verdict.Valid != checker.Violation {
 		v.Report(fs)
+		v.AddAnomaly(checker.WrongTimestamps, fs[0].When)
 		v.Summary = fmt.Sprintf("the timestamp order does not explain the reads: %s", checker.Plural(len(fs), "contradiction"))
 		return
 	}
 	v.Summary, v.Details, v.Figures, v.Ops = r.Verdict.Summary, r.Verdict.Details, r.Verdict.Figures, r.Verdict.Ops
+	v.Anomalies = r.Verdict.Anomalies
 	v.Details = append(v.Details, "A version's value is the number of the transaction that wrote it.")
 	for i := range part.Ops { // what the example is about is shown with what it did
 		if op := &part.Ops[i]; slices.Contains(v.Ops, op.ID) {

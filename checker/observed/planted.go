@@ -23,6 +23,9 @@ func (j *judgement) verify(v checker.Verdict) checker.Verdict {
 				trial.Writes++
 				if covered {
 					trial.Covered++
+					if reader := &j.txns[lost.lastReader]; !reader.Stale {
+						trial.Survivals = append(trial.Survivals, checker.Window{From: j.txns[lost.txn].End, To: reader.Begin})
+					}
 				}
 			}
 			if covered && trial.Planted == nil {
@@ -89,7 +92,11 @@ func (l *life) isCovered(i int) bool {
 // noteRead records that the read r of a transaction returned v, which may be nil. A read that may
 // skip rows proves no loss.
 func (v *version) noteRead(txn int32, r *Read) {
-	if v != nil && v.read == nil && !r.Some {
+	if v == nil || r.Some {
+		return
+	}
+	v.lastReader = txn
+	if v.read == nil {
 		v.reader, v.read = txn, r
 	}
 }

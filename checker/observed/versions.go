@@ -18,6 +18,8 @@ type version struct {
 	// read is the first read that returned the version, or nil; reader is its transaction.
 	reader int32
 	read   *Read
+	// lastReader is the last transaction that returned it, if read is set.
+	lastReader int32
 }
 
 // life is what is known of one key.

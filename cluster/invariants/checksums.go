@@ -61,7 +61,7 @@ func (w *Watcher) compareRange(desc *kv.RangeDescriptor) (entries int64) {
 			if all[i].sum != all[j].sum {
 				w.foundToDiffer()
 				// The first line becomes the signature, and one bug can leave many kinds of differences.
-				w.problem("r%d: %s and %s differ at applied index %d\n%s", desc.RangeID, all[i].who, all[j].who, all[i].index,
+				w.divergence("r%d: %s and %s differ at applied index %d\n%s", desc.RangeID, all[i].who, all[j].who, all[i].index,
 					w.difference(desc.RangeID, all[i].who, all[j].who))
 			}
 		}

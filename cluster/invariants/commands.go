@@ -16,7 +16,9 @@ type Commands struct {
 	ledger   *ledger
 	digests  map[logPosition]uint64 // looked up only
 	versions []checker.Version
-	problem  string // the first
+	compared int64               // applications of a command that another replica had applied
+	problem  string              // the first
+	kind     checker.AnomalyKind // of problem
 }
 
 type logPosition struct {
@@ -38,9 +40,14 @@ func (c *Commands) Applied(id kv.RangeID, index uint64, command *replica.Command
 	at, digest := logPosition{id, index}, digestOf(command, why)
 	earlier, seen := c.digests[at]
 	c.digests[at] = digest
+	if seen {
+		c.compared++
+	}
 	var err error
+	kind := checker.FailedAssertion
 	switch {
 	case seen && earlier != digest:
+		kind = checker.DivergentReplicas
 		err = errors.New("another replica had another command or result")
 	case !seen && why == replica.Applied && len(command.Batch) > 0:
 		if c.versions, err = c.ledger.apply(command.Batch, c.versions); err == nil && c.ledger.brokenRule != "" {
@@ -48,6 +55,7 @@ func (c *Commands) Applied(id kv.RangeID, index uint64, command *replica.Command
 		}
 	}
 	if err != nil && c.problem == "" {
+		c.kind = kind
 		c.problem = fmt.Sprintf("r%d, index %d, %s: %v", id, index, command, err)
 	}
 }
@@ -59,9 +67,10 @@ func (c *Commands) Versions() []checker.Version { return c.versions }
 func (c *Commands) Verdict() checker.Verdict {
 	switch {
 	case c.problem != "":
-		return checker.Verdict{Check: "commands", Valid: checker.Violation, Summary: c.problem}
+		return checker.Verdict{Check: "commands", Valid: checker.Violation, Summary: c.problem, Anomalies: []checker.Anomaly{{Kind: c.kind}}}
 	case len(c.digests) == 0:
 		return checker.Verdict{Check: "commands", Valid: checker.Vacuous, Summary: "no replica has applied a command"}
 	}
-	return checker.Verdict{Check: "commands", Valid: checker.OK, Summary: fmt.Sprintf("replicas agree on %d commands, whose versions and transaction records are in order", len(c.digests))}
+	summary := fmt.Sprintf("replicas agree on %d commands, whose versions and transaction records are in order", len(c.digests))
+	return checker.Verdict{Check: "commands", Valid: checker.OK, Summary: summary, Counts: []checker.Count{{Name: "applications compared", N: c.compared}}}
 }

@@ -14,6 +14,6 @@ func (w *Watcher) Compared(kv.RangeID, int) { w.checked++ }
 // be. The run ends: what is served from now on comes of it, and proves nothing more.
 func (w *Watcher) Diverged(_ kv.RangeID, _ []kv.ReplicaDescriptor, verdict string) {
 	w.foundToDiffer()
-	w.problem("the consistency queue: %s", verdict)
+	w.divergence("the consistency queue: %s", verdict)
 	w.cluster.Sim().Halt()
 }

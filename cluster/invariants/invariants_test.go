@@ -66,7 +66,14 @@ func wantProblem(t *testing.T, w *invariants.Watcher, part string) {
 	t.Helper()
 	v := w.Verdicts()[0]
 	if v.Valid != checker.Violation || !strings.Contains(v.Summary, part) {
-		t.Errorf("want a violation that says %q, got %s", part, v)
+		t.Fatalf("want a violation that says %q, got %s", part, v)
+	}
+	want := checker.FailedAssertion
+	if strings.Contains(v.Summary, " differ") || strings.Contains(v.Summary, "unlike another replica") {
+		want = checker.DivergentReplicas
+	}
+	if got := v.Anomalies[0].Kind; got != want {
+		t.Errorf("%q is the anomaly %s, want %s", v.Summary, got, want)
 	}
 }
 

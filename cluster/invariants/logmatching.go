@@ -33,7 +33,7 @@ func (w *Watcher) checkLogsMatch(replicas []cluster.Replica) {
 			if other, ok := first[at]; !ok {
 				first[at] = held{e, r}
 			} else if other.Data != e.Data {
-				w.problem("r%d: the logs of %s and %s differ at index %d of term %d\n%s\n%s",
+				w.divergence("r%d: the logs of %s and %s differ at index %d of term %d\n%s\n%s",
 					r.RangeID(), other.by.Self(), r.Self(), e.Index, e.Term, other.Command, e.Command)
 			}
 		}

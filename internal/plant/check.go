@@ -82,13 +82,15 @@ func (x *Index) trials(c Check) iter.Seq[Trial] {
 	return func(yield func(Trial) bool) {
 		x.build()
 		var writes, covered int
+		var survivals []checker.Window
 		for _, a := range c.Anomalies {
 			if a.durability {
 				writes, covered = x.acknowledged, len(x.coveredLosses())
+				survivals = x.survivals()
 			}
 			try := func(p place, scope Scope) bool {
 				t := x.trial(c, p, scope)
-				t.Anomaly, t.Writes, t.Covered = a.name, writes, covered
+				t.Anomaly, t.Writes, t.Covered, t.Survivals = a.name, writes, covered, survivals
 				return yield(t)
 			}
 			places := a.places(x, c.Scope)

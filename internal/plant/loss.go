@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 
+	"simulacrum/checker"
 	"simulacrum/checker/history"
 )
 
@@ -51,6 +52,20 @@ func (x *Index) coveredLosses() []*loss {
 		}
 	}
 	return x.covered
+}
+
+// survivals returns checker.Verdict.Survivals for the covered losses.
+func (x *Index) survivals() (all []checker.Window) {
+	for _, l := range x.coveredLosses() {
+		w := checker.Window{From: l.op.Return, To: l.last.op.Call}
+		for _, r := range l.witnesses {
+			if r.isCurrent() {
+				w.To = max(w.To, r.op.Call)
+			}
+		}
+		all = append(all, w)
+	}
+	return all
 }
 
 // losses returns those of a register, a collection or a counter. A key with writes of several of

@@ -17,6 +17,8 @@ type Trial struct {
 	Control func() []checker.Verdict
 	// Writes and Covered are copied to the Sensitivity of the first check that rejects the input.
 	Writes, Covered int
+	// Survivals are copied to that check's verdict.
+	Survivals []checker.Window
 }
 
 // Passed reports whether all verdicts are ok, and at least one has judged something.
@@ -63,6 +65,7 @@ func run(verdicts []checker.Verdict, trials iter.Seq[Trial]) (noticed bool, miss
 			}
 		}
 		verdicts[first].Sensitivity = &checker.Sensitivity{Noticed: t.Anomaly, Writes: t.Writes, Covered: t.Covered}
+		verdicts[first].Survivals = t.Survivals
 		return true, nil
 	}
 	return false, slices.Compact(missed)

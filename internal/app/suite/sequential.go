@@ -131,6 +131,9 @@ func (r *suiteRunner) judgeInterleavings(s *session, v checker.Verdict, races []
 				class, valid = run.ClassPossible, checker.Unknown
 				text += "If this is harmless, " + r.acceptHint(found.Name) + "\n"
 			}
+			if proven {
+				v.AddAnomaly(checker.BrokenInvariant, 0)
+			}
 			if v.Details == nil {
 				v.Valid, v.Summary = valid, found.Name
 				s.triage = &run.Triage{Class: class, Group: found.Name}
@@ -147,6 +150,7 @@ func (r *suiteRunner) judgeInterleavings(s *session, v checker.Verdict, races []
 	if doubtful > 0 {
 		count := checker.Plural(doubtful, "doubtful race") + " not counted"
 		v.Summary += "; " + count
+		v.AddAnomaly(checker.PossibleRace, 0)
 		// Warnings are sorted, so one that begins with a number is not cut off.
 		s.Caveats = append(s.Caveats, count+" in the replay of requests; further warnings give the reasons")
 	}

@@ -161,6 +161,6 @@ func checkLists(h *history.History, consistency recorded.Names) checker.Verdict 
 	}
 	worst := verdicts[slices.IndexFunc(verdicts, func(v checker.Verdict) bool { return v.Valid == out.Valid })]
 	out.Summary, out.Details, out.Unjudged = worst.Summary, worst.Details, worst.Unjudged
-	out.Sensitivity = worst.Sensitivity
+	out.Sensitivity, out.Anomalies = worst.Sensitivity, worst.Anomalies
 	return out
 }
