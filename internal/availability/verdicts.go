@@ -99,6 +99,7 @@ func (r *Report) Recovery() checker.Verdict {
 		v.Details = append(v.Details, s.String()+".")
 	}
 	for _, f := range judged {
+		v.Failovers = append(v.Failovers, checker.Failover{Kind: f.Kind.String(), Start: int64(f.From), Bound: int64(f.Failover)})
 		v.Details = append(v.Details, fmt.Sprintf("%s: the longest wait was %s, and the bound is %s.", f.Fault, seconds(f.Longest.Length()), seconds(f.Failover)))
 	}
 	for _, o := range r.Excused {
