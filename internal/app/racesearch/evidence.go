@@ -9,8 +9,11 @@ func (s *Search) needsSharedRows() bool { return s.config.Strict || len(s.schedu
 
 // lacksEvidence reports whether the user has asked for races, and the analyzed run could not have had one.
 func (s *Search) lacksEvidence() bool {
-	return s.needsSharedRows() && !s.sharedRows && len(s.patterns)+len(s.deadlocks) == 0
+	return s.needsSharedRows() && !s.couldRace()
 }
+
+// couldRace reports whether two connections of the analyzed run used a row at the same time.
+func (s *Search) couldRace() bool { return s.sharedRows || len(s.patterns)+len(s.deadlocks) > 0 }
 
 // RequireEvidence makes a verdict of Judge vacuous if the run could not have had a race. It is for a run
 // whose scenario has all clients. One with outside programs may be only a step of a larger search.

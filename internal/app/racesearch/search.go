@@ -178,7 +178,7 @@ func (s *Search) analyze() {
 		s.gaps = append(s.gaps, fmt.Sprintf("only the first %d overlaps of the same statements were examined", race.MaxCandidates))
 	}
 	s.deadlocks = s.tracker.Deadlocks()
-	s.sharedRows = s.needsSharedRows() && s.tracker.SharedRows()
+	s.sharedRows = s.tracker.SharedRows()
 	s.tracker.Close()
 	s.patterns, s.tracker, s.scheduler = patterns, nil, nil
 }

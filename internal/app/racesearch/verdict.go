@@ -41,6 +41,7 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, caveats []string, goals []r
 	v = checker.Verdict{Check: Check, Valid: checker.OK}
 	var accepted, tolerated int
 	var unjudged []string
+	var doubtful []*race.Pattern
 	for _, p := range s.patterns {
 		switch {
 		case config.accepts(p):
@@ -50,13 +51,18 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, caveats []string, goals []r
 		case p.Kind == race.Unjudged:
 			text := p.Name + " (" + p.WhyUnjudged() + ")"
 			unjudged = append(unjudged, text)
+			doubtful = append(doubtful, p)
 			caveats = append(caveats, text)
 		default:
 			tolerated++
 			if p.Kind != race.StaleRead {
 				caveats = append(caveats, "possible "+p.Name)
+				doubtful = append(doubtful, p)
 			}
 		}
+	}
+	if len(doubtful) > 0 && v.Valid == checker.OK {
+		v.AddAnomaly(checker.PossibleRace, int64(doubtful[0].First()))
 	}
 	for _, d := range s.deadlocks {
 		if !config.acceptsName(d.Name) {
@@ -96,7 +102,7 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, caveats []string, goals []r
 		if v.Unjudged && config.Search && !cut {
 			v.Valid, v.Unjudged = checker.Vacuous, false
 			v.Summary = fmt.Sprintf("none of %s met another connection: the search needs concurrent requests of several statements, before \"to\" in [faults]", checker.Plural(holds, "hold"))
-		} else if !v.Unjudged && s.lacksEvidence() {
+		} else if !v.Unjudged && !s.couldRace() {
 			v.Unjudged, v.Summary = true, noSharedRows
 		}
 	}
@@ -110,6 +116,11 @@ func addViolation(v *checker.Verdict, p *race.Pattern) {
 		v.Summary = p.Name
 		v.Since = int64(p.First())
 	}
+	kind := checker.WriteSkewRace
+	if p.Kind == race.LostUpdate {
+		kind = checker.LostUpdateRace
+	}
+	v.AddAnomaly(kind, int64(p.First()))
 	v.Details = append(v.Details, fmt.Sprintf("%sIf this is harmless, accept it with -accept, or in [races]: %s\n", p.Example(), runs.Quote(p.Expression())))
 }
 
