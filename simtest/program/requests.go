@@ -180,7 +180,9 @@ func (u *user) run(t env.Task, c *simtest.Client) error {
 				do.F, do.Expect = history.CAS, known[do.Key]
 			}
 		}
-		if value, err := u.perform(c, conns, node, do); err == nil {
+		if key, due := u.takeOnceKey(c); due {
+			u.writeOnce(c, conns, node, key)
+		} else if value, err := u.perform(c, conns, node, do); err == nil {
 			known[do.Key] = value
 		}
 		if err := t.Sleep(time.Duration(rng.Int64N(int64(2 * u.think)))); err != nil {
@@ -198,7 +200,8 @@ func (u *user) nodes(c *simtest.Client) []string {
 	return nodesOf(c.Env, u.program.spec.Name)
 }
 
-// usedKeys returns the set of the keys that the clients of a run have requested.
+// usedKeys returns the set of the keys that the clients of a run have requested, apart from those
+// that are written only once.
 func usedKeys(c *simtest.Client) map[string]bool {
 	return world.Shared(c.Env, "keys used", func() map[string]bool { return map[string]bool{} })
 }
@@ -215,7 +218,8 @@ func (u *user) readAll(t env.Task, c *simtest.Client, node string) error {
 	return nil
 }
 
-// probe reads a key and then writes it. The read comes first, so that it can show a lost write.
+// probe reads a key and then writes it. The read comes first, so that it can show a lost write. A key
+// that is written only once is only read.
 func (u *user) probe(t env.Task, c *simtest.Client, key string) error {
 	type prober struct {
 		conns *Conns
@@ -223,13 +227,22 @@ func (u *user) probe(t env.Task, c *simtest.Client, key string) error {
 	}
 	p := world.Shared(c.Env, "prober "+c.Name(), func() *prober { return &prober{conns: NewConns(t, c, u.timeout)} })
 	nodes := u.nodes(c)
-	node := nodes[p.next%len(nodes)]
-	_, err := u.perform(c, p.conns, node, history.Action{F: history.Read, Key: key})
-	if err == nil {
-		_, err = u.perform(c, p.conns, node, history.Action{F: history.Write, Key: key, Arg: uniqueValue(c)})
+	var err error
+	if _, isOnce := onceKeysOf(c).acknowledged[key]; isOnce {
+		err = u.readBack(t, c, p.conns, slices.Concat(nodes[p.next%len(nodes):], nodes[:p.next%len(nodes)]), key)
+	} else {
+		err = u.readAndWrite(c, p.conns, nodes[p.next%len(nodes)], key)
 	}
 	if err != nil {
 		p.next++
+	}
+	return err
+}
+
+func (u *user) readAndWrite(c *simtest.Client, conns *Conns, node, key string) error {
+	_, err := u.perform(c, conns, node, history.Action{F: history.Read, Key: key})
+	if err == nil {
+		_, err = u.perform(c, conns, node, history.Action{F: history.Write, Key: key, Arg: uniqueValue(c)})
 	}
 	return err
 }
@@ -243,7 +256,9 @@ func uniqueValue(c *simtest.Client) history.Value {
 
 // perform sends one operation and records it. It returns the value that was read or written.
 func (u *user) perform(c *simtest.Client, conns *Conns, node string, do history.Action) (history.Value, error) {
-	usedKeys(c)[do.Key] = true
+	if _, isOnce := onceKeysOf(c).acknowledged[do.Key]; !isOnce {
+		usedKeys(c)[do.Key] = true
+	}
 	op := c.Begin(node, do)
 	result, err := u.ask(conns, node, do, &op.TS)
 	if errors.Is(err, errRejectedNotFound) {

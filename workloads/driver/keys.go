@@ -19,6 +19,7 @@ import (
 //	s00/reg/000, /012 ..  registers; register i lies in slot i mod slots
 //	s00/set/00000007 ..   elements of this slot's set, one key each
 //	s00/touch             asked for by workloads of transactions, in Setup and Final
+//	s00/touch/00000009 .. written once each, together with s00/touch
 //	s01/...               <- a split
 //
 // Workloads of transactions have further parts: list, acct, fork, g2, max, seq.
@@ -38,6 +39,9 @@ func SetName(slot int) string         { return SlotPrefix(slot) + "set" }
 
 // touchKey is a key of each slot that is there to be asked for.
 func touchKey(slot int) string { return SlotPrefix(slot) + "touch" }
+
+// onceKey is the key of a slot that only the value n is written to.
+func onceKey(slot int, n int64) string { return fmt.Sprintf("%s/%08d", touchKey(slot), n) }
 
 // SplitsOf has each slot but the first begin a range.
 func SplitsOf(slots int) [][]byte {

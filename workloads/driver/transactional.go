@@ -143,12 +143,13 @@ func (w *Transactional) settle(t env.Task, c *Client, slot int) error {
 	all := Op{Kind: Scan, Key: []byte(SlotPrefix(slot)), End: []byte(SlotPrefix(slot) + "\xff")}
 	return w.Retry(t, c, func() error {
 		var found []OpResult
+		began := c.Now()
 		res, err := c.txns().Txn(t, TxnOptions{Name: "settle"}, func(tx Tx) (err error) {
 			found, err = tx.Do(t, all)
 			return err
 		})
 		if err == nil && len(found) == 1 && !found[0].More {
-			read := whole{slot: slot, at: history.Timestamp(res.Commit), rows: found[0].Rows}
+			read := whole{slot: slot, began: began, at: history.Timestamp(res.Commit), rows: found[0].Rows}
 			c.NoteEvent(&read.event)
 			w.found = append(w.found, read)
 		}
@@ -161,13 +162,16 @@ func (w *Transactional) touch(t env.Task, c *Client, slot int) error {
 	return w.TransactUntilOK(t, c, w.touching(t, slot))
 }
 
+// touching returns the transaction of touch. It also writes a key that nothing overwrites, so that
+// the final reads show its loss however long a failure has lasted.
 func (w *Transactional) touching(t env.Task, slot int) func(x *Transaction) error {
 	key := touchKey(slot)
 	return func(x *Transaction) error {
 		if err := x.Do(t, GetStep(key)); err != nil {
 			return err
 		}
-		return x.Do(t, PutStep(key, w.NextValue()))
+		n := w.NextValue()
+		return x.Do(t, PutStep(key, n), PutStep(onceKey(slot, n), n))
 	}
 }
 
@@ -190,7 +194,7 @@ func (w *Transactional) Registers(Context) checker.Options { return checker.Opti
 
 // Check implements Workload.
 func (w *Transactional) Check(h *history.History, ctx Context) []checker.Verdict {
-	all := []checker.Verdict{w.vacuity(h), w.WellFormed(h), w.kept(ctx)}
+	all := []checker.Verdict{w.vacuity(h), w.WellFormed(h), w.kept(h, ctx)}
 	return append(all, w.Script.Check(h, ctx)...)
 }
 
