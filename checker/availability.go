@@ -133,9 +133,10 @@ func measureUptime(h *history.History, include func(client string) bool, shortes
 // Availability is AvailabilityByRegion for clients without regions.
 func Availability(h *history.History) Verdict { return AvailabilityByRegion(h, nil) }
 
-// AvailabilityByRegion measures how well clients were served: by time, by time in each region,
-// and by the number of operations. regionOf maps the names of clients to their regions. It never
-// fails a run; the liveness checks judge what must work after healing.
+// AvailabilityByRegion measures how well clients were served: by time in each region, and by the
+// share of requests. Its summary leads with the worst region, since all clients together have an
+// outage only while no region is served. regionOf maps the names of clients to their regions. It
+// never fails a run; the liveness checks judge what must work after healing.
 func AvailabilityByRegion(h *history.History, regionOf map[string]string) Verdict {
 	return availability(h, regionOf, func(include func(string) bool) Uptime { return UptimeOf(h, include) })
 }
@@ -179,21 +180,32 @@ func availability(h *history.History, regionOf map[string]string, uptimeOf func(
 		{"time measured (ms)", u.Span / 1e6}, {"time unavailable (ms)", u.Down / 1e6}, {"outages", int64(len(u.Outages))},
 		{"answered", int64(answered)}, {"failed", outcomes[history.Fail]}, {"unknown outcomes", outcomes[history.Info]}, {"longest silence (ms)", gap / 1e6},
 	}
-	v.Summary = fmt.Sprintf("available %.2f %% of %.1f s", u.Percent(), float64(u.Span)/1e9)
+	worst, where := u, ""
 	if len(regions) > 1 {
 		slices.Sort(regions)
 		var shares []string
-		for _, region := range regions {
+		for i, region := range regions {
 			in := uptimeOf(func(client string) bool { return regionOf[client] == region })
-			shares = append(shares, fmt.Sprintf("%s %.1f %%", region, in.Percent()))
+			shares = append(shares, fmt.Sprintf("%s %.2f %%", region, in.Percent()))
 			v.Counts = append(v.Counts, Count{"time unavailable in " + region + " (ms)", in.Down / 1e6})
+			if i == 0 || in.Percent() < worst.Percent() {
+				worst = in
+			}
 		}
-		v.Summary += " (" + strings.Join(shares, ", ") + ")"
+		where = " in the worst region (" + strings.Join(shares, ", ") + ")"
 	}
-	if len(u.Outages) > 0 {
-		longest := slices.MaxFunc(u.Outages, func(a, b Window) int { return cmp.Compare(a.To-a.From, b.To-b.From) })
-		v.Summary += fmt.Sprintf("; longest outage %s from %s", seconds(longest.To-longest.From), history.Clock(longest.From))
+	v.Summary = fmt.Sprintf("available %.2f %% of %.1f s%s", worst.Percent(), float64(worst.Span)/1e9, where)
+	if len(worst.Outages) > 0 {
+		longest := slices.MaxFunc(worst.Outages, func(a, b Window) int { return cmp.Compare(a.To-a.From, b.To-b.From) })
+		label := "longest outage"
+		if where != "" {
+			label = "its longest outage"
+		}
+		v.Summary += fmt.Sprintf("; %s %s from %s", label, seconds(longest.To-longest.From), history.Clock(longest.From))
 	}
-	v.Summary += fmt.Sprintf("; %.2f %% of %d operations answered", float64(answered)*100/float64(total), total)
+	v.Summary += fmt.Sprintf("; %.2f %% of the workload's operations answered", float64(answered)*100/float64(total))
+	if int64(answered) > outcomes[history.OK] {
+		v.Summary += ", including those that failed their condition"
+	}
 	return v
 }

@@ -43,11 +43,11 @@ func (s *Sensitivity) String() string {
 	case s.Covered == 0:
 		return s.Noticed + " would have been noticed, but possibly no lost write"
 	case s.Covered == s.Writes:
-		return fmt.Sprintf("the loss of 100 %% of the acknowledged writes (%d) would have been noticed", s.Writes)
+		return fmt.Sprintf("a lost write would have been noticed for 100 %% of the acknowledged writes (%d)", s.Writes)
 	case 100*s.Covered < s.Writes:
-		return fmt.Sprintf("the loss of at least %d of the %d acknowledged writes would have been noticed", s.Covered, s.Writes)
+		return fmt.Sprintf("a lost write would have been noticed for at least %d of the %d acknowledged writes", s.Covered, s.Writes)
 	}
-	return fmt.Sprintf("the loss of at least %d %% of the acknowledged writes (%d of %d) would have been noticed", 100*s.Covered/s.Writes, s.Covered, s.Writes)
+	return fmt.Sprintf("a lost write would have been noticed for at least %d %% of the acknowledged writes (%d of %d)", 100*s.Covered/s.Writes, s.Covered, s.Writes)
 }
 
 // Sensitivities returns a line for each distinct Sensitivity of the verdicts, which starts with the

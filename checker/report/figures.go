@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"simulacrum/checker"
@@ -36,13 +37,29 @@ func (r *Report) figures(measured []checkRow) []figure {
 	slices.Sort(latencies)
 	elapsed := float64(last-first) / 1e9
 	list = append(list,
-		figure{"Throughput", fmt.Sprintf("%.1f /s", float64(len(latencies))/elapsed), fmt.Sprintf("%s acknowledged in %s", thousands(len(latencies)), moment(last-first))},
+		figure{"Throughput", fmt.Sprintf("%.1f /s", float64(len(latencies))/elapsed), "acknowledged operations, over " + moment(last-first)},
 		figure{"Median latency", millis(quantile(latencies, 0.5)), "of acknowledged operations"},
 		figure{"p99 latency", millis(quantile(latencies, 0.99)), "max " + millis(quantile(latencies, 1))},
-		figure{"Availability", fmt.Sprintf("%.2f %%", uptime.Percent()), "by time, of all clients, " + checker.Plural(len(uptime.Outages), "outage")},
+		r.availabilityFigure(uptime),
 	)
 	if r.Recorded == "" {
 		list = append(list, figure{"Start-up", moment(checker.FirstAnswer(r.History, nil)), "until the first answer"})
 	}
 	return list
+}
+
+// availabilityFigure returns the availability of the worst region, or that of all clients if they
+// are in one region.
+func (r *Report) availabilityFigure(all checker.Uptime) figure {
+	worst, whose := all, "of all clients"
+	if regions := slices.Compact(slices.Sorted(maps.Values(r.ClientRegions))); len(regions) > 1 {
+		isFirst := true
+		for _, region := range regions {
+			u := r.uptime(func(client string) bool { return r.ClientRegions[client] == region })
+			if u.Span > 0 && (isFirst || u.Percent() < worst.Percent()) {
+				worst, whose, isFirst = u, "in the worst region", false
+			}
+		}
+	}
+	return figure{"Availability", fmt.Sprintf("%.2f %%", worst.Percent()), "by time, " + whose + ", " + checker.Plural(len(worst.Outages), "outage")}
 }

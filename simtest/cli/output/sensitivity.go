@@ -15,16 +15,20 @@ const maxSensitivityLines = 4
 func sensitivityText(verdicts []run.Verdict) string {
 	var sentences, lines []string
 	var widest *checker.Sensitivity
+	var check string
 	for _, v := range verdicts {
 		switch s := v.Sensitivity; {
 		case s.String() == "" || slices.Contains(sentences, s.String()):
 		case s.Untested != "":
 			sentences = append(sentences, s.String())
 		case widest == nil || s.Writes > widest.Writes:
-			widest = s
+			widest, check = s, v.Check
 		}
 	}
-	for _, sentence := range append(sentences, widest.String()) {
+	if widest != nil { // its count covers only the keys of that check
+		sentences = append(sentences, check+": "+widest.String())
+	}
+	for _, sentence := range sentences {
 		lines = append(lines, wrap(sentence)...)
 	}
 	return limitLines(lines, maxSensitivityLines)
