@@ -3,6 +3,7 @@ package scenarios
 import (
 	"bytes"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/checker/report"
 	"simulacrum/db/sql/flow"
+	"simulacrum/db/version"
 	"simulacrum/internal/app/alwaysjudge"
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/racesearch"
@@ -19,6 +21,7 @@ import (
 	runs "simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 	"simulacrum/workloads"
+	"simulacrum/workloads/pgbench"
 )
 
 // reporter adds what only the database knows to the result and the report of a run. It implements
@@ -40,10 +43,11 @@ func (r reporter) Summarize(out *runs.Result) {
 	if r.app != nil {
 		r.app.Summarize(out)
 	}
-	if d := out.Design; d != nil && d.System != "" {
-		d.System += " on " + systemName
-	} else if d != nil {
-		d.System = systemName
+	if out.Design != nil {
+		r.describeSystem(out.Design)
+	}
+	if out.Parameters != nil {
+		out.Parameters.ClocksExceeded = r.Skewed
 	}
 	out.Sketch = r.raceSketch(out.Verdicts)
 	out.Caveats = append(out.Caveats, r.caveats...)
@@ -74,6 +78,24 @@ func (r reporter) Summarize(out *runs.Result) {
 		out.Notes = append(out.Notes, "not the recorded run: it diverged "+r.replay.Diverged+"; from there on each request waits for the answer to the one before")
 	}
 }
+
+// describeSystem names what was tested: the database, or an application on it.
+func (r reporter) describeSystem(d *runs.Design) {
+	switch {
+	case d.System != "": // guest programs, which have probes of their own
+	case r.Scenario.Workload.Name == pgbench.Name:
+		d.System, d.Application = "the application "+strings.TrimSuffix(filepath.Base(r.Scenario.Name), ".toml"), true
+	case r.Scenario.Outside != "":
+		d.System, d.Application = "a recorded application", true
+	default:
+		d.System, d.Version = systemName, version.Newest.String()
+		return
+	}
+	d.System += " on " + systemName
+}
+
+// InjectedFaults implements harness.FaultInjector.
+func (r reporter) InjectedFaults() []report.Fault { return inject.ReportRows(r.Injections) }
 
 // raceSketch returns the application's race behind a run's violations, or nil. A violation of the
 // database's own guarantees keeps its place at the top of the report.

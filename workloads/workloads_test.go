@@ -12,6 +12,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/guarantee"
 	_ "simulacrum/internal/roomy"
 	"simulacrum/internal/soak"
 	"simulacrum/sim"
@@ -238,9 +239,25 @@ func TestHonestStore(t *testing.T) {
 	}
 }
 
-// Each broken promise is noticed, by the check whose matter it is.
+// Each defect is noticed by the check that is about it. For the defects in violated, the anomalies
+// must also refute exactly the listed guarantees.
 func TestBrokenStores(t *testing.T) {
 	soak.Slow(t)
+	const serializable = "strict serializability; serializability; no stale reads; "
+	const readCommitted = serializable + "snapshot isolation; monotonic atomic view; read committed; "
+	violated := map[string]string{
+		"register with stale reads":              "linearizability; consistent order",
+		"register with lost writes":              "linearizability; durability; consistent order",
+		"increments with double increment":       "correct contents",
+		"set with lost writes":                   "durability; correct contents",
+		"append with snapshot isolation":         serializable + "consistent order",
+		"append with stale snapshots":            "strict serializability; no stale reads",
+		"append with rollbacks are ignored":      readCommitted + "consistent order; valid responses",
+		"registers with limits are ignored":      "valid responses",
+		"registers with lost writes":             readCommitted + "durability; consistent order",
+		"bank with no validation":                serializable + "snapshot isolation; application invariants; consistent order",
+		"sequential with old keys are forgotten": readCommitted + "durability; correct contents",
+	}
 	for _, c := range []struct{ workload, defect, check string }{
 		{"register", "stale reads", "register"},
 		{"register", "lost writes", "register"},
@@ -295,6 +312,10 @@ func TestBrokenStores(t *testing.T) {
 		}
 		if !found {
 			t.Errorf("%s with %s: %s saw nothing:\n%v", c.workload, c.defect, c.check, verdicts)
+		}
+		got := guarantee.Judge(verdicts, checker.Circumstances{}).Phrase(guarantee.Violated)
+		if want, listed := violated[c.workload+" with "+c.defect]; listed && got != want {
+			t.Errorf("%s with %s violates\n%s, want\n%s", c.workload, c.defect, got, want)
 		}
 	}
 }

@@ -134,7 +134,7 @@ func (r *Report) HTML(w io.Writer) error {
 		p.Curve = r.Explanation.Curve.plot()
 	}
 	p.Charts, p.Marked = s.Of > 0, len(s.Marks) > 0
-	p.PointsNote = fmt.Sprintf("All %s completed operations are drawn.", thousands(s.Of))
+	p.PointsNote = "All completed operations are drawn."
 	if s.Shown < s.Of {
 		p.PointsNote = fmt.Sprintf("%s of %s completed operations are drawn: the slowest of each outcome in each thousandth of the run, and a sample of the rest.", thousands(s.Shown), thousands(s.Of))
 	}
@@ -279,7 +279,7 @@ func (p *page) verdict(r *Report) {
 		p.Reason = "no check was run"
 	case worst == checker.OK:
 		p.Reason = holds(checks, unjudged)
-		if held := guarantee.Headline(vs); held != "" {
+		if held := r.account().Headline(); held != "" {
 			p.Reason = "Held: " + held
 		}
 	case r.Race != nil:
@@ -294,7 +294,23 @@ func (p *page) AlsoHeld() string {
 	if p.Valid == checker.OK.String() {
 		return ""
 	}
-	return guarantee.Headline(p.R.Verdicts)
+	return p.R.account().Headline()
+}
+
+// Refuted names the anomalies and the guarantees that they violate, or returns "" if there are none.
+func (p *page) Refuted() string {
+	a := p.R.account()
+	if len(a.Anomalies) == 0 {
+		return ""
+	}
+	return strings.Join(a.Titles(), "; ") + ". Violated: " + a.Phrase(guarantee.Violated)
+}
+
+func (r *Report) account() *guarantee.Account {
+	if r.Circumstances == nil {
+		return guarantee.Judge(r.Verdicts, checker.RecordedCircumstances(r.History))
+	}
+	return guarantee.Judge(r.Verdicts, *r.Circumstances)
 }
 
 // Untimed reports whether the history gives only the order of its events.

@@ -34,6 +34,8 @@ type Report struct {
 	// ClientRegions maps clients to their regions, for availability by region.
 	ClientRegions map[string]string
 	Verdicts      []checker.Verdict
+	// Circumstances say what the run has put at risk; nil for a history that another test has recorded.
+	Circumstances *checker.Circumstances
 	History       *history.History
 	Costs         []Cost
 	Faults        []Fault

@@ -20,7 +20,7 @@ import (
 func TestEachCheckOfTheDatabaseHasAGuarantee(t *testing.T) {
 	namesItsModel := []string{"strict", "snapshot-isolation", "monotonic-atomic-view"}
 	for _, c := range scenarios.CheckDocs() {
-		for _, j := range guarantee.Judge([]checker.Verdict{{Check: c.Name, Valid: checker.OK}}) {
+		for _, j := range guarantee.Judge([]checker.Verdict{{Check: c.Name, Valid: checker.OK}}, checker.Circumstances{}).Judgments {
 			if j.Name == "Check "+c.Name && !slices.Contains(namesItsModel, c.Name) {
 				t.Errorf("add the check %s to internal/guarantee/table.go", c.Name)
 			}
@@ -41,7 +41,7 @@ func TestShowcaseLosesANodeAZoneAndARegion(t *testing.T) {
 				interrupting = append(interrupting, x.Failure)
 			}
 		}
-		held := guarantee.Headline(r.CheckerVerdicts())
+		held := guarantee.Judge(r.CheckerVerdicts(), r.Circumstances).Headline()
 		if !slices.Equal(interrupting, []run.Failure{run.NodeLoss, run.RegionLoss, run.ZoneLoss}) || !strings.HasPrefix(held, "serializable; no stale reads; linearizable") {
 			t.Errorf("seed %d: %s, with %q under %v", r.Seed, r.Outcome, held, interrupting)
 		}
@@ -66,7 +66,7 @@ func TestAnalysisOfSeveralHistories(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"1 of 2 histories passed", "Violated: linearizability", "refuted by 1", "Not checked: ", `href="./stale/index.html"`} {
+	for _, want := range []string{"1 of 2 histories passed", "5.1 Stale read", "The example violates linearizability.", "refuted by 1", "Not checked: ", `href="./stale/index.html"`} {
 		if !strings.Contains(string(page), want) {
 			t.Errorf("the analysis lacks %q", want)
 		}

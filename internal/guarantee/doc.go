@@ -1,7 +1,11 @@
 // Package guarantee translates the verdicts of checks into the terms that users know, such as
-// serializability and durability. Summaries, reports and the analysis of a sweep all use it.
+// serializability and durability. Judge returns the one account of a run from which the terminal,
+// the pages, Markdown, JSON and JUnit all derive.
 //
-// Several checks can judge one guarantee, and one check several. A guarantee has held in a run only
-// if one of its checks had something to judge, and none of them failed or gave up. A check that
-// this package does not know, such as a user's own, is a guarantee under its own name.
+//	violation --> anomalies --anomalies.go--> violated or undecided guarantees
+//	pass      --> guarantees of table.go --checker.Circumstances--> held or not tested
+//
+// A violation refutes only what the row of its anomaly says, whichever check has found it. A pass
+// counts only if the run had what its guarantee needs, such as a fault. A check that this package
+// does not know, such as a user's own, is a guarantee under its own name.
 package guarantee

@@ -5,131 +5,128 @@ import (
 	"strings"
 
 	"simulacrum/checker"
-	"simulacrum/checker/recorded"
 )
 
 // State is what one run shows about a guarantee. Of two states, the larger one counts.
 type State int
 
-// The states. A guarantee is Undecided if one of its checks gave up, or found a violation that may
-// or may not concern it.
+// The states. A guarantee is Untested if its checks passed without the evidence that it needs. It is
+// Undecided if one of its checks gave up, or if an anomaly may or may not concern it.
 const (
-	Held State = iota + 1
+	Untested State = iota
+	Held
 	Undecided
 	Violated
 )
+
+// String returns "untested", "held", "undecided" or "violated".
+func (s State) String() string { return [...]string{"untested", "held", "undecided", "violated"}[s] }
 
 // Judgment is the state of one guarantee in one run.
 type Judgment struct {
 	Name   string
 	State  State
 	Checks []string
+	// Implied is set for a consistency model that has held only as a part of a stronger one. Lists
+	// leave it out, since all weaker models would hide the result.
+	Implied bool
 }
 
-type judgments []Judgment
+// Account is all that one run shows.
+type Account struct {
+	// Anomalies are those of the violations, each once, in the order of the verdicts.
+	Anomalies []Anomaly
+	// Judgments are in the order of Compare.
+	Judgments []Judgment
+	Models    Models
+}
 
-// Judge returns the guarantees that the verdicts of one run say something about, in the order of
-// Compare. Nothing has held in a vacuous run, since too little happened in it.
-func Judge(verdicts []checker.Verdict) []Judgment {
-	var all judgments
-	for _, v := range WithModels(verdicts) {
-		all.addVerdict(&v)
-	}
-	for _, v := range verdicts {
-		if v.Valid == checker.Violation || hidesLoss(&v) {
-			all.spread(&v)
+// judge builds an Account.
+type judge struct {
+	Account
+	circumstances checker.Circumstances
+	models        modelChecks
+	doubts        []string
+}
+
+// Judge returns the account of a run. Nothing has held in a vacuous run, since too little happened in it.
+func Judge(verdicts []checker.Verdict, c checker.Circumstances) *Account {
+	verdicts = withModels(verdicts)
+	j := &judge{circumstances: c, models: modelChecksOf(verdicts)}
+	counts := isEvidence(verdicts)
+	for i := range verdicts {
+		switch v := &verdicts[i]; {
+		case v.Valid == checker.Vacuous || slices.Contains(aboutTheTest, v.Check):
+		case v.Valid == checker.Violation:
+			j.addViolation(v)
+		case v.Valid != checker.OK:
+			j.addUnknown(v)
+		case counts || v.Unjudged:
+			j.addPass(v)
 		}
 	}
 	// The check of races tolerates those that it cannot prove harmful, and any violation may be their harm.
-	if i := slices.IndexFunc(all, func(j Judgment) bool { return j.Name == noRaces }); i >= 0 && checker.Worst(verdicts...) == checker.Violation {
-		all[i].State = max(all[i].State, Undecided)
+	if len(j.Anomalies) > 0 && j.state(noRaces) == Held {
+		j.doubts = append(j.doubts, noRaces)
 	}
-	if !IsEvidence(verdicts) {
-		all = slices.DeleteFunc(all, func(j Judgment) bool { return j.State == Held })
-	}
-	slices.SortFunc(all, func(a, b Judgment) int { return Compare(a.Name, b.Name) })
-	return all
-}
-
-// spread applies a violation to the guarantees that other checks have passed.
-func (all judgments) spread(v *checker.Verdict) {
-	for i := range all {
-		switch j, model := &all[i], Named(all[i].Name).model; {
-		case j.Name == durability && hidesLoss(v):
-			j.State = max(j.State, Undecided)
-		case model == "":
-		case v.Consistency != nil && Refutes(v.Consistency.Refuted, model):
-			j.State = Violated
-		case DoubtsModels(v):
-			j.State = max(j.State, Undecided)
+	for i := range j.Judgments {
+		if g := &j.Judgments[i]; slices.Contains(j.doubts, g.Name) {
+			g.State = max(g.State, Undecided)
 		}
 	}
-}
-
-// hidesLoss reports whether a verdict shows that the system may not have come back. It can then have
-// lost all of its data, although no read has returned a wrong value.
-func hidesLoss(v *checker.Verdict) bool {
-	name := nameOfCheck(v.Check)
-	return v.Valid != checker.OK && (name == recovery || name == noExits)
-}
-
-// DoubtsModels reports whether a verdict has found wrong data, without saying which consistency models
-// that refutes.
-func DoubtsModels(v *checker.Verdict) bool {
-	namesModel := v.Consistency != nil && v.Consistency.Checked != ""
-	return v.Valid == checker.Violation && !namesModel && Named(nameOfCheck(v.Check)).aboutReads
-}
-
-// WithModels names the model of each search for a linearization that names none. Porcupine confirms
-// the verdict before it if that is on registers, and otherwise judges an object such as a lock.
-func WithModels(verdicts []checker.Verdict) []checker.Verdict {
-	verdicts = slices.Clone(verdicts)
-	model := &checker.Consistency{Checked: "linearizable", Tested: "linearizable"}
-	for i := range verdicts {
-		switch v := &verdicts[i]; {
-		case v.Check != "register" && v.Check != "porcupine":
-		case v.Consistency == nil:
-			v.Consistency = model
-		default:
-			model = v.Consistency
-		}
+	if slices.Contains(j.doubts, anyModel) {
+		j.models.doubtPasses()
 	}
-	return verdicts
+	j.Models = j.models.result()
+	j.Judgments = append(j.Judgments, j.models.judgments(j.Models)...)
+	slices.SortFunc(j.Judgments, func(a, b Judgment) int { return Compare(a.Name, b.Name) })
+	return &j.Account
 }
 
-// IsEvidence reports whether the passing checks of a run count. They do not if a check is vacuous,
+// isEvidence reports whether the passing checks of a run count. They do not if a check is vacuous,
 // or if the test itself is in doubt.
-func IsEvidence(verdicts []checker.Verdict) bool {
+func isEvidence(verdicts []checker.Verdict) bool {
 	return !slices.ContainsFunc(verdicts, func(v checker.Verdict) bool {
 		return v.Valid == checker.Vacuous || v.Valid != checker.OK && slices.Contains(aboutTheTest, v.Check)
 	})
 }
 
-func (all *judgments) addVerdict(v *checker.Verdict) {
-	judgedNothing := v.Valid == checker.Vacuous || v.Valid == checker.OK && v.Unjudged
-	if judgedNothing || slices.Contains(aboutTheTest, v.Check) {
-		return
+// ownGuarantees returns what a check is about, apart from the model that its verdict names.
+func ownGuarantees(v *checker.Verdict) []Guarantee {
+	if checkedModel(v) != "" {
+		return nil
 	}
-	state := Undecided
-	switch v.Valid {
-	case checker.OK:
-		state = Held
-	case checker.Violation:
-		state = Violated
+	return guaranteesOf(v.Check)
+}
+
+func (j *judge) addPass(v *checker.Verdict) {
+	stateOf := func(g Guarantee, noticed bool) State {
+		if v.Unjudged || !noticed || !g.Needs.isMet(j.circumstances) {
+			return Untested
+		}
+		return Held
 	}
-	if c := v.Consistency; c != nil && c.Checked != "" {
-		all.addModels(v.Check, c, state)
-	} else if name := nameOfCheck(v.Check); state != Held || name != durability || !missesLosses(v.Sensitivity) {
-		all.add(name, v.Check, state)
+	for _, g := range ownGuarantees(v) {
+		j.add(g.Name, v.Check, stateOf(g, !g.aboutLosses || !missesLosses(v.Sensitivity)))
 	}
-	switch {
-	case v.Consistency == nil:
-	case state != Held:
-		// A lost write is one way to violate a model, and the verdict does not say whether it was that.
-		all.add(durability, v.Check, Undecided)
-	case v.Sensitivity != nil && v.Sensitivity.Covered > 0 && !missesLosses(v.Sensitivity):
-		all.add(durability, v.Check, Held)
+	if v.Consistency != nil {
+		j.add(durability, v.Check, stateOf(Named(durability), ShowsDurability(v)))
 	}
+	j.models.addPass(v, j.circumstances)
+	for _, tolerated := range v.Anomalies {
+		j.doubts = append(j.doubts, describe(tolerated.Kind, v.Check).refutes...)
+	}
+}
+
+// ShowsDurability reports whether a verdict is a pass of a check that would have noticed lost writes.
+func ShowsDurability(v *checker.Verdict) bool {
+	if v.Valid != checker.OK || v.Unjudged || missesLosses(v.Sensitivity) {
+		return false
+	}
+	if v.Consistency != nil {
+		return v.Sensitivity != nil && v.Sensitivity.Covered > 0
+	}
+	return slices.Contains(Named(durability).checks, v.Check)
 }
 
 // missesLosses reports whether a passing check is known to be blind to the loss of most writes.
@@ -137,65 +134,102 @@ func missesLosses(s *checker.Sensitivity) bool {
 	return s != nil && (s.Noticed == "" && s.Covered == 0 || s.Unread > s.ReadBack)
 }
 
-// addModels adds the result of a check of a consistency model. A pass counts only for the model
-// that the history was able to violate, which can be weaker than the one that was checked.
-func (all *judgments) addModels(check string, c *checker.Consistency, state State) {
-	if state == Held {
-		for _, model := range withWeaker(c.Tested) {
-			all.add(nameOfModel(model), check, Held)
+// addUnknown adds a check that gave up, or whose violation may have an excuse.
+func (j *judge) addUnknown(v *checker.Verdict) {
+	j.models.addFailure(v)
+	if len(v.Anomalies) == 0 {
+		for _, g := range ownGuarantees(v) {
+			j.add(g.Name, v.Check, Undecided)
 		}
-		return
 	}
-	for _, model := range withWeaker(c.Checked) {
-		if state == Violated && (model == c.Checked || Refutes(c.Refuted, model)) {
-			all.add(nameOfModel(model), check, Violated)
-		} else {
-			all.add(nameOfModel(model), check, Undecided)
+	for _, suspected := range v.Anomalies {
+		for _, name := range describe(suspected.Kind, v.Check).refutes {
+			j.add(name, v.Check, Undecided)
 		}
+	}
+	if v.Consistency != nil {
+		j.add(durability, v.Check, Undecided)
+	}
+	if v.Check == "liveness" && len(v.Anomalies) == 0 {
+		j.doubts = append(j.doubts, usualAnomaly(v).doubts...)
 	}
 }
 
-// Refutes reports whether a history that violates the given models also violates another one.
-func Refutes(violated []string, model string) bool {
-	return slices.ContainsFunc(violated, func(weaker string) bool { return recorded.Implies(model, weaker) })
-}
-
-// withWeaker returns a model and the kinds of serializability that it implies. Users ask for those
-// by name, whereas a list of all weaker models would hide the result.
-func withWeaker(model string) []string {
-	if model == "" {
-		return nil
-	}
-	models := []string{model}
-	for _, weaker := range []string{"no-stale-reads", "serializable"} {
-		if weaker != model && recorded.Implies(model, weaker) {
-			models = append(models, weaker)
+func (j *judge) addViolation(v *checker.Verdict) {
+	j.models.addFailure(v)
+	for _, found := range AnomaliesOf(v) {
+		a := describe(found.Kind, v.Check)
+		if !slices.ContainsFunc(j.Anomalies, func(other Anomaly) bool { return other.Title == a.Title }) {
+			j.Anomalies = append(j.Anomalies, a)
 		}
+		for _, name := range a.refutes {
+			j.add(name, v.Check, Violated)
+		}
+		for _, g := range ownGuarantees(v) {
+			switch {
+			case g.exact, g.isUnnamedModel && a.ofModel:
+				j.add(g.Name, v.Check, Violated)
+			case slices.Contains(a.doubts, g.Name):
+				j.add(g.Name, v.Check, Undecided)
+			}
+		}
+		if v.Consistency != nil && slices.Contains(a.doubts, durability) {
+			j.add(durability, v.Check, Undecided)
+		}
+		j.models.addAnomaly(v, a)
+		j.doubts = append(j.doubts, a.doubts...)
 	}
-	return models
 }
 
-func (all *judgments) add(name, check string, state State) {
-	i := slices.IndexFunc(*all, func(j Judgment) bool { return j.Name == name })
+// add raises the state of a guarantee. Its checks are those that gave the highest state.
+func (j *judge) add(name, check string, state State) {
+	i := slices.IndexFunc(j.Judgments, func(g Judgment) bool { return g.Name == name })
 	if i < 0 {
-		i = len(*all)
-		*all = append(*all, Judgment{Name: name})
+		i = len(j.Judgments)
+		j.Judgments = append(j.Judgments, Judgment{Name: name})
 	}
-	j := &(*all)[i]
-	j.State = max(j.State, state)
-	j.Checks = append(j.Checks, check)
+	switch g := &j.Judgments[i]; {
+	case state > g.State:
+		g.State, g.Checks = state, []string{check}
+	case state == g.State && !slices.Contains(g.Checks, check):
+		g.Checks = append(g.Checks, check)
+	}
 }
 
-// Headline describes what held in a run, such as "serializable; no acknowledged write was lost". It
-// returns "" if nothing did.
-func Headline(verdicts []checker.Verdict) string {
+func (a *Account) state(name string) State {
+	if i := slices.IndexFunc(a.Judgments, func(g Judgment) bool { return g.Name == name }); i >= 0 {
+		return a.Judgments[i].State
+	}
+	return Untested
+}
+
+// With returns the names of the guarantees in a state, without the implied ones.
+func (a *Account) With(state State) (all []string) {
+	for _, g := range a.Judgments {
+		if g.State == state && !g.Implied {
+			all = append(all, g.Name)
+		}
+	}
+	return all
+}
+
+// Phrase returns the guarantees in a state as a part of a sentence, or "" if there are none.
+func (a *Account) Phrase(state State) string {
+	all := a.With(state)
+	for i, name := range all {
+		all[i] = InSentence(name)
+	}
+	return strings.Join(all, "; ")
+}
+
+// Headline describes what held, such as "serializable; no acknowledged write was lost". It returns
+// "" if nothing did.
+func (a *Account) Headline() string {
 	var major, minor []string
-	for _, j := range Judge(verdicts) {
-		switch g := Named(j.Name); {
-		case j.State != Held:
-		case g.Minor:
+	for _, name := range a.With(Held) {
+		if g := Named(name); g.Minor {
 			minor = append(minor, g.Held)
-		default:
+		} else {
 			major = append(major, g.Held)
 		}
 	}
@@ -205,28 +239,16 @@ func Headline(verdicts []checker.Verdict) string {
 	return strings.Join(major, "; ")
 }
 
-// NotJudged returns the guarantees whose checks all passed without anything to judge.
-func NotJudged(verdicts []checker.Verdict) (names []string) {
-	var judged, idle judgments
-	for _, v := range WithModels(verdicts) {
-		judged.addVerdict(&v)
-		if !v.Unjudged || slices.Contains(aboutTheTest, v.Check) {
-			continue
-		}
-		if c := v.Consistency; c != nil && c.Checked != "" {
-			idle.addModels(v.Check, c, Undecided)
-		} else {
-			idle.add(nameOfCheck(v.Check), v.Check, Undecided)
-		}
+// Titles returns the titles of the anomalies.
+func (a *Account) Titles() (all []string) {
+	for _, anomaly := range a.Anomalies {
+		all = append(all, anomaly.Title)
 	}
-	for _, j := range idle {
-		if !slices.ContainsFunc(judged, func(other Judgment) bool { return other.Name == j.Name }) {
-			names = append(names, j.Name)
-		}
-	}
-	slices.SortFunc(names, Compare)
-	return names
+	return all
 }
+
+// FirstAnomaly returns the anomaly that the first example of a violation shows.
+func FirstAnomaly(v *checker.Verdict) Anomaly { return describe(AnomaliesOf(v)[0].Kind, v.Check) }
 
 // InSentence returns the name of a guarantee as it is written within a sentence.
 func InSentence(name string) string { return strings.ToLower(name[:1]) + name[1:] }

@@ -6,8 +6,8 @@ import (
 	"simulacrum/checker"
 )
 
-// Anomaly is a behavior that the checks count, and that the system's guarantees permit.
-type Anomaly struct {
+// PermittedAnomaly is a behavior that the checks count, and that the system's guarantees permit.
+type PermittedAnomaly struct {
 	Name, Meaning string
 	// RulesOut is the weakest consistency model that forbids it.
 	RulesOut string
@@ -15,7 +15,7 @@ type Anomaly struct {
 	counts []string // its names in checker.Verdict.Counts
 }
 
-var permitted = []Anomaly{
+var permitted = []PermittedAnomaly{
 	{Name: "causal reverse", RulesOut: "strict-serializable", counts: []string{"causal reverse", "reversed"},
 		Meaning: "Two transactions without a common key took effect in the opposite of their order in real time. " +
 			"Serializability permits this. The database prevents it only for transactions that wait out the clocks' uncertainty when they commit."},
@@ -30,8 +30,8 @@ var permitted = []Anomaly{
 		Meaning: "Two transactions each changed what the other had read. As in PostgreSQL, this level is snapshot isolation, which permits it."},
 }
 
-// Anomalies returns all permitted anomalies.
-func Anomalies() []Anomaly { return slices.Clone(permitted) }
+// PermittedAnomalies returns all permitted anomalies.
+func PermittedAnomalies() []PermittedAnomaly { return slices.Clone(permitted) }
 
 // CountPermitted returns how often each permitted anomaly occurred, for those that a passing check
 // has looked for. Two checks may count the same occurrences, so the larger count is taken.

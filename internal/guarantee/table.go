@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"simulacrum/checker"
 )
 
 // Guarantee is something that a system promises to its users.
@@ -15,98 +17,199 @@ type Guarantee struct {
 	// Minor is set for guarantees that a headline leaves out if it has others.
 	Minor bool
 
+	// Needs is what a run must have had before a pass counts.
+	Needs Need
+
 	model  string   // its name in package recorded, if it is a consistency model
-	checks []string // those that judge it, unless their verdict names a model
-	// aboutReads is set if a violation means that the system returned wrong data, and so may refute a model.
-	aboutReads bool
+	checks []string // those whose pass supports it, unless their verdict names a model
+	// exact is set if it means no more than that its checks pass, so that any of their violations refutes it.
+	exact bool
+	// isUnnamedModel is set if it stands for the model of a check whose verdict names none.
+	isUnnamedModel bool
+	// aboutLosses is set if a pass counts only for a check that would notice the loss of most writes.
+	aboutLosses bool
 }
 
+// Need is the evidence that a guarantee needs besides a pass.
+type Need int
+
+// The needs. The check of races knows itself whether NeedsSharedRows is met.
 const (
-	durability = "Durability"
-	recovery   = "Recovery"
-	noExits    = "No unexpected exits"
-	noRaces    = "Freedom from races"
+	NeedsNothing Need = iota
+	NeedsConcurrency
+	NeedsSharedRows
+	NeedsFault
+	NeedsFailover
+	NeedsSurvival
+	NeedsReplicas
+)
+
+func (n Need) isMet(c checker.Circumstances) bool {
+	switch n {
+	case NeedsConcurrency:
+		return c.Concurrent
+	case NeedsFault:
+		return c.Faulted
+	case NeedsFailover:
+		return c.FailedOver
+	case NeedsSurvival:
+		return c.Survived
+	case NeedsReplicas:
+		return c.Replicated
+	}
+	return true
+}
+
+// IsLacking reports whether the need explains why a run with these circumstances has not tested a
+// guarantee. Otherwise its checks had nothing to judge.
+func (n Need) IsLacking(c checker.Circumstances) bool { return n == NeedsSharedRows || !n.isMet(c) }
+
+// String returns what is needed, as the object of a sentence.
+func (n Need) String() string {
+	return [...]string{
+		NeedsNothing:     "nothing",
+		NeedsConcurrency: "concurrent requests of two clients",
+		NeedsSharedRows:  "two connections that use the same rows at the same time",
+		NeedsFault:       "a fault",
+		NeedsFailover:    "a fault that outlasts its bound while requests must be served",
+		NeedsSurvival:    "a write that was acknowledged before a failure of the system, and read after it",
+		NeedsReplicas:    "two replicas to compare",
+	}[n]
+}
+
+// The guarantees that are no consistency models.
+const (
+	linearizableWrites = "Linearizable writes"
+	requestedIsolation = "Requested isolation"
+	durability         = "Durability"
+	invariants         = "Application invariants"
+	programAssertions  = "Assertions of the program"
+	noRaces            = "Freedom from races"
+	noDuplicates       = "No duplicate commits"
+	ownTests           = "Own tests"
+	correctSQL         = "Correct SQL results"
+	mutualExclusion    = "Mutual exclusion"
+	uniqueIdentifiers  = "Unique identifiers"
+	orderedDelivery    = "Ordered delivery"
+	leaseExpiry        = "Lease expiry"
+	accessControl      = "Access control"
+	domiciling         = "Data domiciling"
+	compatibleUpgrades = "Compatible upgrades"
+	correctComponents  = "Correct components"
+	objectives         = "Service objectives"
+	correctContents    = "Correct contents"
+	consistentOrder    = "Consistent order"
+	consistentAttempts = "Consistent attempts"
+	noNeedlessRestarts = "No needless restarts"
+	schemaIntegrity    = "Schema integrity"
+	replicaAgreement   = "Replica agreement"
+	internalAssertions = "Internal assertions"
+	validResponses     = "Valid responses"
+	noDataRaces        = "No data races"
+	noLeaks            = "No leaked goroutines"
+	noExits            = "No unexpected exits"
+	failover           = "Bounded failover"
+	recovery           = "Recovery"
+	convergence        = "Replica convergence"
+	placement          = "Replica placement"
+	boundedWaits       = "Bounded waits"
+	administration     = "Administrative operations"
 )
 
 // table lists the guarantees in the order in which they are shown.
 var table = []Guarantee{
-	{Name: "Strict serializability", Held: "strictly serializable", model: "strict-serializable",
+	{Name: "Strict serializability", Held: "strictly serializable", model: "strict-serializable", Needs: NeedsConcurrency,
 		Meaning: "Transactions appear to run one at a time, in an order that agrees with real time."},
-	{Name: "Serializability", Held: "serializable", model: "serializable",
+	{Name: "Serializability", Held: "serializable", model: "serializable", Needs: NeedsConcurrency,
 		Meaning: "Transactions appear to run one at a time, in some order."},
-	{Name: "No stale reads", Held: "no stale reads", model: "no-stale-reads",
+	{Name: "No stale reads", Held: "no stale reads", model: "no-stale-reads", Needs: NeedsConcurrency,
 		Meaning: "Transactions are serializable, and each sees the writes to its keys that were acknowledged before it began."},
-	{Name: "Snapshot isolation", Held: "snapshot isolation", model: "snapshot-isolation",
+	{Name: "Snapshot isolation", Held: "snapshot isolation", model: "snapshot-isolation", Needs: NeedsConcurrency,
 		Meaning: "Each transaction reads from one snapshot, and no two concurrent ones write the same key."},
-	{Name: "Monotonic atomic view", Held: "monotonic atomic view", model: "monotonic-atomic-view",
+	{Name: "Monotonic atomic view", Held: "monotonic atomic view", model: "monotonic-atomic-view", Needs: NeedsConcurrency,
 		Meaning: "A transaction that has seen one write of another sees all of its writes."},
-	{Name: "Read committed", Held: "read committed", model: "read-committed",
+	{Name: "Read committed", Held: "read committed", model: "read-committed", Needs: NeedsConcurrency,
 		Meaning: "No transaction reads or overwrites data that is not committed."},
 	{Name: "Linearizability", Held: "linearizable per key", model: "linearizable",
 		Meaning: "Each operation on a key appears to take effect at one instant between its request and its response."},
-	{Name: "Linearizable writes", Held: "linearizable writes", aboutReads: true, checks: []string{"register", "porcupine"},
+	{Name: linearizableWrites, Held: "linearizable writes", isUnnamedModel: true, checks: []string{"register", "porcupine"},
 		Meaning: "While clocks are too far apart, reads may be stale, but the writes of each key are still linearizable."},
-	{Name: "Requested isolation", Held: "isolated as requested", aboutReads: true, checks: []string{"programs", "levels", "restarts", "list-append", "rw-register", "future-read"},
+	{Name: requestedIsolation, Held: "isolated as requested", isUnnamedModel: true, Needs: NeedsConcurrency,
+		checks:  []string{"programs", "levels", "list-append", "rw-register", "future-read"},
 		Meaning: "Transactions show no anomaly that their isolation level or the test's settings forbid."},
-	{Name: durability, Held: "no acknowledged write was lost", aboutReads: true,
+	{Name: durability, Held: "no acknowledged write was lost", aboutLosses: true, Needs: NeedsSurvival,
 		checks:  []string{"kept", "set", "set-full", "counter", "pn-counter", "total-queue", "final-reads", "data-loss"},
-		Meaning: "A write that was acknowledged is not lost, and no value appears that was never written."},
-	{Name: "Application invariants", Held: "the application's invariants",
-		checks:  []string{"always", "bank", "tpcc", "sysbench", "graph", "assertions"},
+		Meaning: "A write that was acknowledged is not lost."},
+	{Name: invariants, Held: "the application's invariants",
+		checks:  []string{"always", "bank", "tpcc", "sysbench", "graph"},
 		Meaning: "The conditions that the workload states about its data hold, such as a constant total of all accounts."},
-	{Name: noRaces, Held: "no forbidden race", checks: []string{"races", "interleavings"},
+	{Name: programAssertions, Held: "the program's assertions", checks: []string{"assertions"},
+		Meaning: "No Always or Unreachable assertion in the program fails."},
+	{Name: noRaces, Held: "no forbidden race", Needs: NeedsSharedRows, checks: []string{"races", "interleavings"},
 		Meaning: "Concurrent requests lose no update and show no write skew, as far as the test forbids these."},
-	{Name: "No duplicate commits", Held: "no duplicate commit", checks: []string{"duplicates"},
+	{Name: noDuplicates, Held: "no duplicate commit", Needs: NeedsFault, checks: []string{"duplicates"},
 		Meaning: "A retry does not commit the same transaction a second time."},
-	{Name: "Own tests", Held: "the application's own tests", checks: []string{"command", "check", "test", "history"},
+	{Name: ownTests, Held: "the application's own tests", checks: []string{"command", "check", "test", "history"},
 		Meaning: "The tests and checks that the user supplied pass."},
-	{Name: "Correct SQL results", Held: "correct SQL results", aboutReads: true,
+	{Name: correctSQL, Held: "correct SQL results",
 		checks:  []string{"serial-replay", "corpus", "sqlstates", "queries", "known-answers", "frontend", "session-responses", "session-rows"},
 		Meaning: "Statements return the rows and errors that a model or a reference predicts."},
-	{Name: "Mutual exclusion", Held: "mutual exclusion", checks: []string{"mutual-exclusion"},
+	{Name: mutualExclusion, Held: "mutual exclusion", Needs: NeedsConcurrency, checks: []string{"mutual-exclusion"},
 		Meaning: "No two clients hold conflicting locks at once."},
-	{Name: "Unique identifiers", Held: "unique identifiers", checks: []string{"sequence", "unique-ids", "transaction-ids"},
-		Meaning: "No generated number is handed out twice."},
-	{Name: "Ordered delivery", Held: "ordered delivery without gaps", checks: []string{"watch", "watch-agreement", "watch-order", "watch-delivery", "kafka"},
+	{Name: uniqueIdentifiers, Held: "unique identifiers", checks: []string{"sequence", "unique-ids", "transaction-ids"},
+		Meaning: "No generated number is handed out twice, or out of its promised order."},
+	{Name: orderedDelivery, Held: "ordered delivery without gaps", checks: []string{"watch", "watch-agreement", "watch-order", "watch-delivery", "kafka"},
 		Meaning: "Watchers and consumers receive all changes, in their order."},
-	{Name: "Lease expiry", Held: "leases expire on time", checks: []string{"lease", "lease-keys", "lease-ttl", "lease-renewal", "lease-expiry"},
+	{Name: leaseExpiry, Held: "leases expire on time", checks: []string{"lease", "lease-keys", "lease-ttl", "lease-renewal", "lease-expiry"},
 		Meaning: "A lease lasts for its time to live, and its keys are deleted with it."},
-	{Name: "Access control", Held: "access control", checks: []string{"logins", "hidden-data"},
-		Meaning: "Only valid logins succeed, and no role receives data that it may not read."},
-	{Name: "Data domiciling", Held: "rows stayed in their regions", checks: []string{"domiciling"},
+	{Name: accessControl, Held: "access control", checks: []string{"logins", "hidden-data"},
+		Meaning: "Logins succeed if and only if they are valid, and no role receives data that it may not read."},
+	{Name: domiciling, Held: "rows stayed in their regions", checks: []string{"domiciling"},
 		Meaning: "No byte of a row is stored outside the row's region."},
-	{Name: "Compatible upgrades", Held: "compatible versions", checks: []string{"versions"},
+	{Name: compatibleUpgrades, Held: "compatible versions", checks: []string{"versions"},
 		Meaning: "During an upgrade, both versions can read all that they meet."},
-	{Name: "Correct components", Held: "components match their models",
+	{Name: correctComponents, Held: "components match their models",
 		checks:  []string{"engine", "mvcc", "evaluation", "concurrency", "raft-log", "adversary"},
 		Meaning: "Single layers of the database behave as their models predict."},
-	{Name: "Service objectives", Held: "the service objectives", checks: []string{"slo"},
+	{Name: objectives, Held: "the service objectives", checks: []string{"slo"},
 		Meaning: "Latency and availability meet the objectives of the scenario."},
-	{Name: "Consistent order", Held: "a consistent order of writes", aboutReads: true, Minor: true,
+	{Name: correctContents, Held: "correct contents", Minor: true, exact: true, aboutLosses: true,
+		checks:  []string{"kept", "set", "set-full", "counter", "pn-counter", "total-queue", "final-reads"},
+		Meaning: "Reads of sets, counters, queues and the final state show each acknowledged write once, and nothing that was not written."},
+	{Name: consistentOrder, Held: "a consistent order of writes", Minor: true,
 		checks:  []string{"witness", "transaction-witness", "monotonic", "long-fork", "g2", "sequential", "comments", "revisions"},
 		Meaning: "Reads agree with the order that timestamps, other reads or the workload's design give the writes."},
-	{Name: "Consistent attempts", Held: "transactions read their own writes", Minor: true, checks: []string{"attempt-reads"},
+	{Name: consistentAttempts, Held: "transactions read their own writes", Minor: true, checks: []string{"attempt-reads"},
 		Meaning: "A transaction's reads agree with its earlier writes and reads, even if it does not commit."},
-	{Name: "No needless restarts", Held: "no needless restarts", Minor: true, checks: []string{"needless-restarts"},
-		Meaning: "A transaction without a lasting rival restarts only a few times."},
-	{Name: "Schema integrity", Held: "intact indexes and constraints", Minor: true,
+	{Name: noNeedlessRestarts, Held: "no needless restarts", Minor: true, Needs: NeedsConcurrency, checks: []string{"needless-restarts", "restarts"},
+		Meaning: "A transaction restarts only as often as its conflicts and its isolation level require."},
+	{Name: schemaIntegrity, Held: "intact indexes and constraints", Minor: true,
 		checks:  []string{"indexes", "constraints", "stored-data", "descriptors", "tables", "jobs", "set-null", "localities"},
 		Meaning: "Rows agree with their indexes, their constraints and the definitions of their tables."},
-	{Name: "Replica agreement", Held: "replicas agree", Minor: true, checks: []string{"invariants", "commands", "replicas"},
+	{Name: replicaAgreement, Held: "replicas agree", Minor: true, Needs: NeedsReplicas, checks: []string{"invariants", "commands", "replicas"},
 		Meaning: "All replicas apply the same commands with the same results."},
-	{Name: "Valid responses", Held: "valid responses", Minor: true, checks: []string{"well-formed", "statements", "scripts", "excuses"},
+	{Name: internalAssertions, Held: "the internal assertions", Minor: true, checks: []string{"invariants", "commands"},
+		Meaning: "The system's internal state follows its rules, such as that no two leases overlap."},
+	{Name: validResponses, Held: "valid responses", Minor: true, checks: []string{"well-formed", "statements", "scripts", "excuses"},
 		Meaning: "Responses fit their requests, and errors have a cause."},
-	{Name: "No data races", Held: "no data race", Minor: true, checks: []string{"data-races"},
+	{Name: noDataRaces, Held: "no data race", Minor: true, checks: []string{"data-races"},
 		Meaning: "Goroutines synchronize their conflicting accesses to memory."},
-	{Name: "No leaked goroutines", Held: "no leaked goroutine", Minor: true, checks: []string{"goroutines"},
+	{Name: noLeaks, Held: "no leaked goroutine", Minor: true, checks: []string{"goroutines"},
 		Meaning: "No goroutine waits for something that can never happen."},
-	{Name: noExits, Held: "no unexpected exit", Minor: true, checks: []string{"panics", "deaths"},
+	{Name: noExits, Held: "no unexpected exit", Minor: true, checks: []string{"panics", "deaths", "exit"},
 		Meaning: "No process panics, or exits without a fault that explains it."},
-	{Name: "Bounded failover", Held: "bounded failover", Minor: true, checks: []string{"unserved", "recovery"},
-		Meaning: "While a majority of its replicas is reachable, no key is unavailable for longer than a stated bound."},
-	{Name: recovery, Held: "progress after healing", Minor: true,
-		checks:  []string{"liveness", "convergence", "deadlocks", "placement", "finalization", "catch-up", "operations", "waits"},
-		Meaning: "Once all faults have healed, the system serves requests again within a stated bound."},
+	{Name: failover, Held: "bounded failover", Minor: true, Needs: NeedsFailover, checks: []string{"unserved", "recovery"},
+		Meaning: "While a majority of its replicas is reachable, no key is unavailable for longer than the bound of the fault."},
+	{Name: recovery, Held: "progress after healing", Minor: true, Needs: NeedsFault, checks: []string{"liveness"},
+		Meaning: "Once all faults have healed, the system serves requests again within the bound of recovery."},
+	{Name: convergence, Held: "replicas converge", Minor: true, Needs: NeedsReplicas, checks: []string{"convergence", "catch-up"},
+		Meaning: "After the last write, all replicas catch up, and removed ones disappear."},
+	{Name: placement, Held: "replicas are placed as configured", Minor: true, checks: []string{"placement"},
+		Meaning: "At the end of a run, the replicas are where their configuration requires."},
+	{Name: boundedWaits, Held: "bounded waits", Minor: true, Needs: NeedsConcurrency, checks: []string{"deadlocks", "waits"},
+		Meaning: "A request waits for another only as long as it must, and deadlocks are broken in time."},
+	{Name: administration, Held: "administrative operations finish", Minor: true, checks: []string{"operations", "finalization"},
+		Meaning: "Operations such as an upgrade or a change of members finish once the faults have healed."},
 }
 
 // aboutTheTest lists the checks that judge the test itself, or only measure.
@@ -129,7 +232,7 @@ func Named(name string) Guarantee {
 	if model, ok := strings.CutPrefix(name, modelPrefix); ok {
 		return Guarantee{Name: name, Held: model, model: model, Meaning: "The history satisfies the consistency model of this name."}
 	}
-	return Guarantee{Name: name, Held: "the check " + strings.TrimPrefix(name, checkPrefix), Meaning: "The test's own check of this name passes."}
+	return Guarantee{Name: name, Held: "the check " + strings.TrimPrefix(name, checkPrefix), exact: true, Meaning: "The test's own check of this name passes."}
 }
 
 // Compare orders the names of guarantees for display. Those that are not in the table come first,
@@ -149,11 +252,17 @@ func nameOfModel(model string) string {
 	return modelPrefix + model
 }
 
-func nameOfCheck(check string) string {
-	if i := slices.IndexFunc(table, func(g Guarantee) bool { return slices.Contains(g.checks, check) }); i >= 0 {
-		return table[i].Name
+// guaranteesOf returns those that a pass of a check supports.
+func guaranteesOf(check string) (all []Guarantee) {
+	for i := range table {
+		if slices.Contains(table[i].checks, check) {
+			all = append(all, table[i])
+		}
 	}
-	return checkPrefix + check
+	if all == nil {
+		return []Guarantee{Named(checkPrefix + check)}
+	}
+	return all
 }
 
 // Method describes how a check of histories decides, or returns "" for another check.

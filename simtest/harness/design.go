@@ -1,10 +1,13 @@
 package harness
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"simulacrum/checker"
+	"simulacrum/internal/buildinfo"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
@@ -17,6 +20,38 @@ func (o *Outcome) design() *run.Design {
 		d.System = "the Go program " + strings.Join(programs, " with ")
 	}
 	return d
+}
+
+// parameters returns the bounds that the run's checks have applied.
+func (o *Outcome) parameters() *run.Parameters {
+	p := &run.Parameters{}
+	if !o.Setup.Real && len(o.Topology.Nodes) > 1 {
+		p.MaxOffset = int64(o.MaxOffset)
+	}
+	for _, v := range o.Verdicts {
+		isTimeout := slices.ContainsFunc(v.Anomalies, func(a checker.Anomaly) bool { return a.Kind == checker.TestTimeout })
+		if v.Check == "liveness" && !isTimeout {
+			p.Recovery = int64(o.Liveness)
+		}
+		for _, f := range v.Failovers {
+			if bound := (run.FailoverBound{Kind: f.Kind, Bound: f.Bound}); !slices.Contains(p.Failovers, bound) {
+				p.Failovers = append(p.Failovers, bound)
+			}
+		}
+	}
+	return p
+}
+
+// guestCommit returns the commit of the first guest program that is built from a local folder.
+func (s *Setup) guestCommit() buildinfo.Commit {
+	if guests := spec.SectionOf[spec.GuestLister](s.Scenario); guests != nil {
+		for _, path := range guests.GuestPaths() {
+			if info, err := os.Stat(*path); err == nil && info.IsDir() {
+				return buildinfo.CommitOf(*path)
+			}
+		}
+	}
+	return buildinfo.Commit{}
 }
 
 // guestNames returns the scenario's guest programs. A local one is named without its folder, which

@@ -8,12 +8,38 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/checker/report"
+	"simulacrum/internal/guarantee"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/measure"
 	"simulacrum/simtest/run"
 )
 
-// exposures returns what the clients saw of each kind of failure.
+// FaultInjector is a Reporter whose runs have faults at statements, which the nemesis does not know.
+type FaultInjector interface {
+	InjectedFaults() []report.Fault
+}
+
+func (o *Outcome) injectedFaults() []report.Fault {
+	if injector, ok := o.Reporter.(FaultInjector); ok {
+		return injector.InjectedFaults()
+	}
+	return nil
+}
+
+// circumstances returns what the run has put at risk.
+func (o *Outcome) circumstances(exposures []run.Exposure) checker.Circumstances {
+	c := checker.Circumstances{Concurrent: checker.HasConcurrency(o.History)}
+	c.Faulted = len(exposures) > 0 || slices.ContainsFunc(o.injectedFaults(), func(f report.Fault) bool { return f.Effects > 0 })
+	c.FailedOver = slices.ContainsFunc(o.Verdicts, func(v checker.Verdict) bool { return len(v.Failovers) > 0 })
+	c.Survived = slices.ContainsFunc(exposures, func(x run.Exposure) bool { return x.Survived })
+	c.Replicated = slices.ContainsFunc(o.Verdicts, func(v checker.Verdict) bool {
+		return v.Count("applications compared")+v.Count("positions compared") > 0
+	})
+	return c
+}
+
+// exposures returns the clients' view of each kind of failure, and the work that it has put at risk.
 func (o *Outcome) exposures() (all []run.Exposure) {
 	judged := o.judgedPeriod()
 	periods := o.failurePeriods(judged)
@@ -30,10 +56,47 @@ func (o *Outcome) exposures() (all []run.Exposure) {
 			seen.regionalOutages = append(seen.regionalOutages, outages...)
 		}
 	}
+	// Without a history, the checks watch the system itself, whatever its clients achieve.
+	unobserved := len(o.History.Ops) == 0
+	worked := seen.succeededIn(o.faultWindow(periods))
 	for _, failure := range slices.Sorted(maps.Keys(periods)) {
-		all = append(all, seen.exposure(failure, periods[failure]))
+		x := seen.exposure(failure, periods[failure])
+		x.AtRisk = unobserved || worked && slices.ContainsFunc(periods[failure], seen.workedAround)
+		x.Survived = failure != run.ClientFault && o.hasSurvival(periods[failure])
+		x.FailedOver = o.hasFailover(periods[failure])
+		all = append(all, x)
 	}
 	return all
+}
+
+// faultWindow returns the time from the first of the faults until all had healed.
+func (o *Outcome) faultWindow(periods map[run.Failure][]measure.Period) measure.Period {
+	window := measure.Period{From: time.Duration(o.End), To: o.Healed}
+	for _, failure := range slices.Sorted(maps.Keys(periods)) {
+		for _, p := range periods[failure] {
+			window.From, window.To = min(window.From, p.From), max(window.To, p.To)
+		}
+	}
+	return window
+}
+
+// hasSurvival reports whether a write was acknowledged before one of the faults, and read after it.
+func (o *Outcome) hasSurvival(faults []measure.Period) bool {
+	spansFault := func(w checker.Window) bool {
+		return slices.ContainsFunc(faults, func(f measure.Period) bool { return w.From < int64(f.From) && int64(f.To) < w.To })
+	}
+	return slices.ContainsFunc(o.Verdicts, func(v checker.Verdict) bool {
+		return guarantee.ShowsDurability(&v) && slices.ContainsFunc(v.Survivals, spansFault)
+	})
+}
+
+// hasFailover reports whether a check has judged the failover after one of the faults.
+func (o *Outcome) hasFailover(faults []measure.Period) bool {
+	followsFault := func(judged checker.Failover) bool {
+		start := time.Duration(judged.Start)
+		return slices.ContainsFunc(faults, func(f measure.Period) bool { return f.Name == judged.Kind && f.From <= start && start <= f.To })
+	}
+	return slices.ContainsFunc(o.Verdicts, func(v checker.Verdict) bool { return slices.ContainsFunc(v.Failovers, followsFault) })
 }
 
 // judgedPeriod returns the time in which a fault can affect what the checks see. Without a history,
@@ -58,12 +121,13 @@ func lastSeen(op *history.Op) int64 {
 	return op.Return
 }
 
-// failurePeriods returns the repetitions of faults that had an effect within a period.
+// failurePeriods returns the repetitions of faults that had an effect within a period. Each is
+// named after its kind.
 func (o *Outcome) failurePeriods(within measure.Period) map[run.Failure][]measure.Period {
 	periods := map[run.Failure][]measure.Period{}
 	for _, fault := range o.Faults {
 		for _, each := range fault.Each() {
-			p := measure.Period{From: each.Start, To: max(each.Start, each.End)}
+			p := measure.Period{Name: each.Fault.Kind.String(), From: each.Start, To: max(each.Start, each.End)}
 			if each.Fault.Kind == nemesis.ClockStep { // the clock stays wrong until all faults heal
 				p.To = max(p.To, o.Healed)
 			}
@@ -133,6 +197,18 @@ type clientsView struct {
 	requests []*history.Op
 	// outages are those of all clients together. regionalOutages also has those of each region's clients.
 	outages, regionalOutages []measure.Period
+}
+
+// succeededIn reports whether a request succeeded within a period.
+func (v *clientsView) succeededIn(p measure.Period) bool {
+	return slices.ContainsFunc(v.requests, func(op *history.Op) bool {
+		return op.Outcome == history.OK && int64(p.From) <= op.Return && op.Return <= int64(p.To)
+	})
+}
+
+// workedAround reports whether requests succeeded before the end of a fault, and after its start.
+func (v *clientsView) workedAround(fault measure.Period) bool {
+	return v.succeededIn(measure.Period{To: fault.To}) && v.succeededIn(measure.Period{From: fault.From, To: history.Never})
 }
 
 func (v *clientsView) exposure(failure run.Failure, faults []measure.Period) run.Exposure {

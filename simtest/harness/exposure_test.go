@@ -5,8 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/nemesis"
+	"simulacrum/simtest/measure"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )
@@ -61,8 +63,25 @@ func TestExposureNeedsAnEffectDuringTheWorkload(t *testing.T) {
 			fault(nemesis.SlowDisk, 1, 9, 1), fault(nemesis.Pause, 19, 20, 1), fault(nemesis.ClockDrift, 12, 15, 0), fault(nemesis.Partition, 12, 15, 1),
 		},
 	}
-	want := []run.Exposure{{Failure: run.Partition, InFlight: 1, Transactions: 1, Requests: 2, Answered: 1, Outage: 7 * second, Recovery: 3 * second}}
+	want := []run.Exposure{{Failure: run.Partition, InFlight: 1, Transactions: 1, Requests: 2, Answered: 1, Outage: 7 * second, Recovery: 3 * second, AtRisk: true}}
 	if got := o.exposures(); !slices.Equal(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestSurvivalAndFailoverBelongToTheirFault(t *testing.T) {
+	const second = int64(time.Second)
+	crash := []measure.Period{{Name: "crash", From: 10 * time.Second, To: 20 * time.Second}}
+	for w, want := range map[checker.Window]bool{{From: 9 * second, To: 21 * second}: true, {From: 11 * second, To: 21 * second}: false, {From: 9 * second, To: 19 * second}: false} {
+		o := &Outcome{Verdicts: []checker.Verdict{{Check: "kept", Valid: checker.OK, Survivals: []checker.Window{w}}}}
+		if o.hasSurvival(crash) != want {
+			t.Errorf("a write with the survival %v counts: %t", w, !want)
+		}
+	}
+	for f, want := range map[checker.Failover]bool{{Kind: "crash", Start: 10 * second}: true, {Kind: "pause", Start: 10 * second}: false, {Kind: "crash", Start: 30 * second}: false} {
+		o := &Outcome{Verdicts: []checker.Verdict{{Failovers: []checker.Failover{f}}}}
+		if o.hasFailover(crash) != want {
+			t.Errorf("the failover %v counts: %t", f, !want)
+		}
 	}
 }

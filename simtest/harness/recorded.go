@@ -12,9 +12,13 @@ import (
 func SummarizeRecorded(file string, h *history.History, verdicts []checker.Verdict) *run.Result {
 	o := &Outcome{Setup: &Setup{}, History: h, Verdicts: verdicts}
 	out := &run.Result{Scenario: file, Events: uint64(len(h.Ops)), Operations: countOperations(h, o.kindNamer()), Permitted: guarantee.CountPermitted(verdicts)}
+	out.Circumstances = checker.RecordedCircumstances(h)
 	o.addVerdicts(out)
 	o.addSensitivity(out)
 	out.Judge()
 	out.Sketch = o.sketch(out)
+	if out.Exit != run.ExitOK {
+		out.Chart = o.latencyChart()
+	}
 	return out
 }

@@ -86,7 +86,7 @@ func (o *Outcome) page(q run.Request, out *run.Result) *report.Report {
 		Events: o.Events, SimTime: time.Duration(o.End), WallTime: time.Duration(out.Wall),
 		Verdicts: o.Verdicts, History: o.History, Reproduce: q.Again(), View: q.View(), Plan: o.Plan.String(),
 		Costs: out.Messages, ClientRegions: o.Topology.ClientRegions(),
-		Explanation: o.Explanation, Warnings: out.Warnings, Faults: o.reportFaults(),
+		Explanation: o.Explanation, Warnings: out.Warnings, Faults: o.reportFaults(), Circumstances: &out.Circumstances,
 	}
 	if out.Sketch != nil && len(out.Sketch.Race) > 0 {
 		page.Race = out.Sketch
@@ -97,7 +97,9 @@ func (o *Outcome) page(q run.Request, out *run.Result) *report.Report {
 	o.addCauses(page, q, out)
 	addTopology(page, o.Topology, out.RoundTrips)
 	for _, p := range o.Probes {
-		page.Probes = append(page.Probes, report.Probe{Name: string(p.Probe), Count: p.Count})
+		if p.Count > 0 || !out.TestsApplication() {
+			page.Probes = append(page.Probes, report.Probe{Name: string(p.Probe), Count: p.Count})
+		}
 	}
 	for _, k := range o.Knobs {
 		line := report.Knob{Name: k.Name, Value: k.Value.String()}
@@ -142,6 +144,12 @@ func (o *Outcome) sketch(out *run.Result) *report.Sketch {
 	}
 	page := report.Report{History: o.History, Faults: o.reportFaults()}
 	return page.Sketch(&o.Verdicts[i])
+}
+
+// latencyChart returns the chart of the run's history, with the faults of the plan and the injected ones.
+func (o *Outcome) latencyChart() *report.LatencyChart {
+	page := report.Report{History: o.History, Faults: slices.Concat(o.reportFaults(), o.injectedFaults())}
+	return page.LatencyChart()
 }
 
 // addTopology adds the machines, and the matrix of round trips if there are several regions.

@@ -60,8 +60,9 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 		Trace: fmt.Sprintf("%016x", o.Hash), Spacing: sim.CheckpointEvery(), Checkpoints: o.Checkpoints,
 		Inspection: o.Inspection, Stacks: o.Stacks, Explanation: o.Explanation, Measurements: o.Measurements,
 		Features: o.Features, Spaces: o.Spaces, Warnings: o.Setup.warnings(), Conditions: o.Setup.conditional,
-		Design: o.design(), Exposures: o.exposures(), Permitted: guarantee.CountPermitted(o.Verdicts),
+		Design: o.design(), Exposures: o.exposures(), Permitted: guarantee.CountPermitted(o.Verdicts), Parameters: o.parameters(),
 	}
+	out.Circumstances = o.circumstances(out.Exposures)
 	out.LostData = o.LostData
 	if o.Setup.Real {
 		out.Trace, out.Checkpoints = run.NoTrace, nil
@@ -104,6 +105,9 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 	if out.Sketch == nil { // the system may have supplied that of a race
 		out.Sketch = o.sketch(out)
 	}
+	if out.Exit != run.ExitOK {
+		out.Chart = o.latencyChart()
+	}
 	if o.Explanation == nil { // an explanation lists only the losses that can matter
 		out.Notes = append(out.Notes, o.powerLossNotes(out.Exit)...)
 	}
@@ -133,7 +137,7 @@ func (o *Outcome) addVerdicts(out *run.Result) {
 		}
 		shown := run.Verdict{
 			Check: v.Check, Verdict: v.Valid.String(), Unjudged: v.Unjudged, Summary: v.Summary, Sensitivity: v.Sensitivity,
-			Consistency: v.Consistency, Confirmed: v.Confirmed, Liveness: v.Check == SLOCheck || slices.Contains(o.Setup.LivenessChecks, v.Check),
+			Anomalies: guarantee.AnomaliesOf(&v), Consistency: v.Consistency, Confirmed: v.Confirmed, Liveness: v.Check == SLOCheck || slices.Contains(o.Setup.LivenessChecks, v.Check),
 		}
 		if v.Valid != checker.OK {
 			shown.Waits = v.Waits

@@ -88,7 +88,8 @@ func (r Runner) Describe(q run.Request) (run.Description, error) {
 	if names := file.ChoiceNames(); dropsChoices && len(names) > 0 {
 		setup.Scenario.Warn("not tested: the options of %s in [vary.choices], since this command runs the scenario as written", strings.Join(names, ", "))
 	}
-	return run.Description{Scenario: setup.Scenario.String(), Pinned: setup.Pinned().String(), Varies: file.String() != file.AsWritten().String(),
+	commit := setup.guestCommit()
+	return run.Description{Commit: commit.Hash, Modified: commit.Modified, Scenario: setup.Scenario.String(), Pinned: setup.Pinned().String(), Varies: file.String() != file.AsWritten().String(),
 		Warnings: strings.Join(setup.warnings(), "\n"), UnusedKeys: strings.Join(setup.Scenario.Warnings, "\n"), GuestBuild: setup.guestBuild()}, nil
 }
 

@@ -11,6 +11,10 @@ type Description struct {
 	Warnings, UnusedKeys string
 	// GuestBuild describes the build of the scenario's guest programs; "" if it has none.
 	GuestBuild string
+	// Commit is that of the source of the guests or of the application; "" if it is unknown, or if
+	// the system is a part of the executable. Modified is set if there were local changes.
+	Commit   string
+	Modified bool
 }
 
 // Describer is implemented by a Runner that can print a scenario without running it.

@@ -35,8 +35,8 @@ func Gravest(a, b int) int {
 	return a
 }
 
-// Judge fills in the result's exit code and outcome from all that it says. A
-// verdict in a word that is not known is an internal error.
+// Judge sets the result's exit code, outcome and guarantees from its other fields. A verdict with an
+// unknown word is an internal error.
 func (r *Result) Judge() {
 	code := ExitOK
 	if r.Difference != "" {
@@ -49,6 +49,7 @@ func (r *Result) Judge() {
 		code = Gravest(code, v.Exit())
 	}
 	r.Exit, r.Outcome = code, Outcomes[code]
+	r.Guarantees = r.guaranteeStates()
 }
 
 func (v Verdict) Exit() int {

@@ -86,8 +86,15 @@ type Result struct {
 	Design    *Design         `json:"design,omitempty"`
 	Exposures []Exposure      `json:"exposures,omitempty"`
 	Permitted []checker.Count `json:"permitted_anomalies,omitempty"`
+	// Circumstances say what the run has put at risk, and Parameters with which bounds it was judged.
+	Circumstances checker.Circumstances `json:"circumstances,omitzero"`
+	Parameters    *Parameters           `json:"parameters,omitempty"`
+	// Guarantees has "held", "violated", "undecided" or "untested" by name. Judge sets it.
+	Guarantees map[string]string `json:"guarantees,omitempty"`
 	// Sketch shows the violation that decides the exit code.
 	Sketch *report.Sketch `json:"sketch,omitempty"`
+	// Chart is set for a run that did not pass, if it has a history.
+	Chart *report.LatencyChart `json:"latency_chart,omitempty"`
 
 	// Origin is set if the run was stored.
 	Origin *spec.Origin `json:"origin,omitempty"`
@@ -171,6 +178,8 @@ type Verdict struct {
 	Confirmed string   `json:"confirmed,omitempty"` // the evidence that other code confirmed
 	Details   []string `json:"details,omitempty"`   // of a violation, the first example explained
 	Event     uint64   `json:"event,omitempty"`     // of a violation: in which the state first became wrong
+	// Anomalies has at least one entry for a violation: see checker.Verdict.
+	Anomalies []checker.Anomaly `json:"anomalies,omitempty"`
 	// Sensitivity is set if a check of a history passed.
 	Sensitivity *checker.Sensitivity `json:"sensitivity,omitempty"`
 	// Consistency is set by the checks of consistency models.

@@ -37,7 +37,7 @@ func (sum *summary) findings() []*finding {
 	}
 	for _, r := range sum.failures {
 		if f := bySignature[signatureOf(r)]; f != nil && r.Triage != nil {
-			f.rank, f.Outcome, f.Injected = rank(r), classTitle(r.Triage.Class), r.Triage.Class == run.ClassError
+			f.rank, f.Outcome, f.Injected = rank(r), classTitle(r.Triage.Class), r.Triage.Class == run.ClassError || r.Triage.Class == run.ClassDelay
 		}
 	}
 	return slices.SortedFunc(maps.Values(bySignature), func(a, b *finding) int {
@@ -49,7 +49,7 @@ func (f *finding) add(t *tally, g failureGroup) {
 	if e := g.Smallest; f.Failed == 0 || e.compare(f.group.Smallest) < 0 {
 		f.Smallest = analysis.Run{Scenario: t.Scenario, Seed: e.Seed}
 		f.Exit, f.Outcome, f.Reason = e.Exit, run.Outcomes[e.Exit], e.Reason
-		f.Faults, f.Example = e.Faults, e.Details
+		f.Anomaly, f.Faults, f.Example = e.Anomaly, e.Faults, e.Details
 	}
 	f.group = f.group.plus(g)
 	f.Failed, f.CommonFaults = f.group.Runs, f.group.CommonFaults
@@ -107,15 +107,15 @@ func (s *sweeping) findings(sum *summary) (all []analysis.Finding) {
 	return all
 }
 
-// addShrunk replaces the example of a finding by the stored shrunk form of one of its runs. If none
-// was shrunk yet, it adds the command that does so.
+// addShrunk replaces the example of a finding by the stored shrunk form of one of its runs, if that
+// still has the anomaly. If none was shrunk yet, it adds the command that does so.
 func (s *sweeping) addShrunk(f *finding, shrinkable []*run.Result) {
 	for _, original := range shrinkable {
 		small := s.shrunk[s.trialOf(original)]
 		if small == nil {
 			f.ShrinkCommand = s.command() + " -shrink"
 		}
-		if small == nil || small.Exit != original.Exit {
+		if small == nil || small.Exit != original.Exit || analysis.AnomalyOf(small) != f.Anomaly {
 			continue
 		}
 		_, g := groupOf(small)

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"path/filepath"
+	"time"
 
 	"simulacrum/simtest/internal/analysis"
 	"simulacrum/simtest/run"
@@ -34,6 +35,7 @@ func (h *Histories) Refuse(reason error) {
 func (h *Histories) Write(dir, command string, exit int) (page string, err error) {
 	c := h.sum.campaign()
 	c.Recorded, c.Exit, c.Command, c.Build = true, exit, command, run.CurrentBuild("").String()
+	c.Date = time.Now().UTC().Format(time.DateOnly)
 	c.Notes, c.NotRun = h.refused, len(h.refused)
 	c.Locate = func(r analysis.Run) analysis.Location { return h.locations[r.Scenario] }
 	for _, f := range h.sum.findings() {

@@ -5,8 +5,10 @@ import (
 	"encoding/xml"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
+	"simulacrum/internal/guarantee"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 )
@@ -43,31 +45,37 @@ type (
 	}
 )
 
-// checkJUnit finds out before the first run whether the file can be written.
-func (s *sweeping) checkJUnit() error {
-	if s.opts.JUnit == "" {
+// checkJUnit finds out before the first run whether the file of -junit can be written.
+func checkJUnit(file string) error {
+	if file == "" {
 		return nil
 	}
-	f, err := os.OpenFile(s.opts.JUnit, os.O_CREATE|os.O_WRONLY, 0o666)
+	f, err := os.OpenFile(file, os.O_CREATE|os.O_WRONLY, 0o666)
 	if err != nil {
 		return &run.UsageError{What: err.Error(), Remedy: "name a file that can be written with -junit"}
 	}
 	return f.Close()
 }
 
-// writeJUnit writes the sweep with a suite a scenario and a test a run. Of blocks the failures
-// are tests that are the first of their kind, and all other runs are one.
-func (s *sweeping) writeJUnit(sum *summary) error {
+// junitSuites returns a suite for each scenario, with a test for each run. In a sweep by blocks, only
+// the first failure of each kind is a test, and all other runs are one. What fails the sweep as a
+// whole has tests of its own.
+func (s *sweeping) junitSuites(sum *summary) (all []junitSuite) {
 	if s.opts.JUnit == "" {
 		return nil
 	}
-	all := junitSuites{Name: "simulate"}
+	failed := func(name, class string, exit int, message string) junitCase {
+		return junitCase{Name: name, Class: class, Time: "0", Failure: &junitEnd{Type: run.Outcomes[exit], Message: message, Text: s.command()}}
+	}
 	for _, ob := range s.missingRuns(sum) {
-		failure := &junitEnd{Type: run.Outcomes[run.ExitVacuous], Message: ob.String(), Text: s.command()}
-		missing := junitCase{Name: "planned runs", Class: ob.Name, Time: "0", Failure: failure}
-		all.Suites = append(all.Suites, junitSuite{Name: ob.Title(), Time: "0", Tests: 1, Failures: 1, Cases: []junitCase{missing}})
-		all.Tests++
-		all.Failures++
+		all = append(all, junitSuite{Name: ob.Title(), Time: "0", Cases: []junitCase{failed("planned runs", ob.Name, run.ExitVacuous, ob.String())}})
+	}
+	if len(sum.Differing) > 0 {
+		suite := junitSuite{Name: "determinism", Time: "0"}
+		for _, difference := range slices.Sorted(slices.Values(sum.Differing)) {
+			suite.Cases = append(suite.Cases, failed(difference, suite.Name, run.ExitNotDeterministic, difference))
+		}
+		all = append(all, suite)
 	}
 	for _, t := range sum.Scenarios {
 		suite := junitSuite{Name: t.Scenario, Time: seconds(t.Wall)}
@@ -83,25 +91,55 @@ func (s *sweeping) writeJUnit(sum *summary) error {
 		}
 		if len(t.Missing) > 0 {
 			what := fmt.Sprintf("never in %d runs: %s", t.Runs, strings.Join(t.Missing, ", "))
-			suite.Cases = append(suite.Cases, junitCase{Name: "events that the scenario is there to have", Class: t.Scenario, Time: "0", Failure: &junitEnd{Type: run.Outcomes[run.ExitVacuous], Message: what, Text: s.command()}})
+			suite.Cases = append(suite.Cases, failed("events that the scenario is there to have", t.Scenario, run.ExitVacuous, what))
 		}
-		for _, c := range suite.Cases {
-			suite.Tests++
-			if c.Failure != nil {
-				suite.Failures++
-			}
-			if c.Error != nil {
-				suite.Errors++
-			}
-		}
-		all.Tests, all.Failures, all.Errors = all.Tests+suite.Tests, all.Failures+suite.Failures, all.Errors+suite.Errors
-		all.Suites = append(all.Suites, suite)
+		all = append(all, suite)
+	}
+	return all
+}
+
+// writeJUnit writes the file of -junit, if there is one. exit and failure are how the sweep has ended.
+// It adds a test for an error, for a stopped shard, and for any exit code that no other test explains.
+func writeJUnit(file string, suites []junitSuite, exit int, failure error) error {
+	if file == "" {
+		return nil
+	}
+	all := junitSuites{Name: "simulate"}
+	for _, suite := range suites {
+		all.add(suite)
+	}
+	whole := junitCase{Name: "the sweep as a whole", Class: "sweep", Time: "0"}
+	switch {
+	case failure != nil:
+		whole.Error = &junitEnd{Type: run.Outcomes[run.Account{Err: failure}.Exit()], Message: output.OneLine(failure.Error()), Text: failure.Error()}
+	case exit == run.ExitStopped:
+		whole.Error = &junitEnd{Type: "stopped", Message: "a signal has ended the shard before all of its runs were made"}
+	case exit != run.ExitOK && all.Failures+all.Errors == 0:
+		whole.Failure = &junitEnd{Type: run.Outcomes[exit], Message: fmt.Sprintf("the sweep ended with the exit code %d: %s", exit, run.Outcomes[exit])}
+	}
+	if whole.Error != nil || whole.Failure != nil {
+		all.add(junitSuite{Name: whole.Class, Time: "0", Cases: []junitCase{whole}})
 	}
 	text, err := xml.MarshalIndent(all, "", "  ")
 	if err == nil {
-		err = os.WriteFile(s.opts.JUnit, []byte(xml.Header+string(text)+"\n"), 0o666)
+		err = os.WriteFile(file, []byte(xml.Header+string(text)+"\n"), 0o666)
 	}
 	return err
+}
+
+// add appends a suite, and counts its tests.
+func (all *junitSuites) add(suite junitSuite) {
+	for _, c := range suite.Cases {
+		suite.Tests++
+		if c.Failure != nil {
+			suite.Failures++
+		}
+		if c.Error != nil {
+			suite.Errors++
+		}
+	}
+	all.Tests, all.Failures, all.Errors = all.Tests+suite.Tests, all.Failures+suite.Failures, all.Errors+suite.Errors
+	all.Suites = append(all.Suites, suite)
 }
 
 func seconds(ns int64) string { return fmt.Sprintf("%.3f", float64(ns)/1e9) }
@@ -121,7 +159,8 @@ func (s *sweeping) junitCase(r *run.Result) junitCase {
 	return c
 }
 
-// reasons say why a run failed: the first in one line, and all of them.
+// reasons returns why a run failed: the first reason in one line, and all of them with the anomalies
+// and the guarantees that those violate.
 func reasons(r *run.Result) (first, all string) {
 	var list []string
 	for _, v := range r.Verdicts {
@@ -133,6 +172,9 @@ func reasons(r *run.Result) (first, all string) {
 		if text != "" {
 			list = append(list, strings.TrimRight(text, "\n"))
 		}
+	}
+	if account := guarantee.Judge(r.JudgedVerdicts(), r.Circumstances); len(account.Anomalies) > 0 {
+		list = append(list, "anomalies: "+strings.Join(account.Titles(), "; "), "violated: "+account.Phrase(guarantee.Violated))
 	}
 	if len(list) == 0 {
 		return "", ""

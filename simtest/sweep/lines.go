@@ -66,6 +66,7 @@ func (s *sweeping) printLines(sum *summary) error {
 func (s *sweeping) printSummaryLine(sum *summary) error {
 	shown := *sum
 	shown.Matrix, shown.Scenarios = s.document(sum).Matrix, slices.Clone(sum.Scenarios)
+	shown.Untested = s.document(sum).Untested()
 	for i := range shown.Scenarios {
 		shown.Scenarios[i].Evidence = analysis.Evidence{}
 	}

@@ -63,7 +63,8 @@ func (s *sweeping) document(sum *summary) *analysis.Document {
 	c := sum.campaign()
 	c.Command, c.Build, c.Traces = s.command(), s.currentBuild().String(), sum.Traces
 	c.Real = s.opts.Real || slices.ContainsFunc(sum.runs, func(r *run.Result) bool { return r.Trace == run.NoTrace })
-	c.Guided = live || s.search != nil
+	c.Live, c.Guided = live, live || s.search != nil
+	c.Date, c.Commentary = s.console.Now().UTC().Format(time.DateOnly), s.commentary
 	c.Notes = s.notes(sum)
 	c.Findings = s.findings(sum)
 	c.Unreached = unreachedSections(s.coverageCatalog(sum), sum)
@@ -76,6 +77,7 @@ func (s *sweeping) document(sum *summary) *analysis.Document {
 	}
 	for i := range c.Scenarios {
 		c.Scenarios[i].GuestBuild = s.describe(c.Scenarios[i].Name).GuestBuild
+		c.Scenarios[i].Commit = s.commitOf(&c.Scenarios[i])
 	}
 	groups := triageGroups(sum.runs)
 	for _, g := range groups[:min(len(groups), maxPageGroups)] {
@@ -87,7 +89,8 @@ func (s *sweeping) document(sum *summary) *analysis.Document {
 
 // currentBuild returns the build that has made the sweep's runs.
 func (s *sweeping) currentBuild() *spec.Build {
-	if build := run.CurrentBuild(""); build.Executable == s.build {
+	_, live := s.runner.(LiveRunner) // its results are never reused, so its name for the build is arbitrary
+	if build := run.CurrentBuild(""); live || build.Executable == s.build {
 		return &build
 	}
 	return &spec.Build{Executable: s.build} // the caller names its builds in another way

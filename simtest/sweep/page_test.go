@@ -39,9 +39,9 @@ func (twoBugs) Run(q run.Request) (*run.Result, error) {
 	r := &run.Result{Scenario: q.Scenario, Seed: q.Seed, Events: 100, Trace: "1", Probes: 2, Unreached: []string{"rare path"}, Wall: time.Now().UnixNano() % 1e9}
 	r.Design = &run.Design{Doc: markup, Regions: []run.Region{{Name: markup, Zones: []run.Zone{{Name: "a", Nodes: 3}}, Clients: int(q.Seed % 5)}}}
 	r.Faults = []run.FaultCount{{Kind: "crash", Fault: "crash n1", Effects: 1}, {Kind: "pause", Fault: "pause n2", Effects: 1}}
-	r.Exposures = []run.Exposure{{Failure: run.NodeLoss, Requests: 10, Answered: int(q.Seed % 11)}}
+	r.Exposures = []run.Exposure{{Failure: run.NodeLoss, AtRisk: true, Requests: 10, Answered: int(q.Seed % 11)}}
 	if q.Seed%2 == 1 {
-		r.Exposures = append(r.Exposures, run.Exposure{Failure: run.RegionLoss})
+		r.Exposures = append(r.Exposures, run.Exposure{Failure: run.RegionLoss, AtRisk: true})
 	}
 	r.Verdicts = []run.Verdict{{Check: "register", Verdict: run.WordOK, Consistency: &checker.Consistency{Checked: "linearizable", Tested: "linearizable"}}}
 	switch {
@@ -112,7 +112,7 @@ func TestPageInBrowser(t *testing.T) {
 	if err := chromedp.Do(ctx, chromedp.EmulateViewport(380, 700), chromedp.Navigate(page), chromedp.WaitVisible(chromedp.CSS("#verdict"))); err != nil {
 		t.Fatal(err)
 	}
-	requireParts(t, browser.Eval[string](ctx, t, `document.body.innerText`), "44 of 50 runs passed", "Violated: linearizability", "5 × safety violation",
+	requireParts(t, browser.Eval[string](ctx, t, `document.body.innerText`), "44 of 50 runs passed", "5.1 No linearization", "The example violates linearizability.", "5 × safety violation",
 		"10 % of 50 runs", "seed 30, with 1 fault", "4,950 passing runs", "with 99 % confidence", markup, "1 of 2 probes")
 	if !browser.Eval[bool](ctx, t, `getComputedStyle(document.body).margin == "0px" && document.images.length == 0 && document.documentElement.scrollWidth <= innerWidth`) {
 		t.Error("the page has no style, has interpreted a run's text, or is too wide for a phone")

@@ -38,6 +38,8 @@ type example struct {
 	Faults int    `json:"faults"` // that had an effect
 	Events uint64 `json:"events"`
 	Reason string `json:"reason"`
+	// Anomaly is the title of the one that accounts for Exit, or "".
+	Anomaly string `json:"anomaly,omitempty"`
 
 	Details *analysis.Example `json:"details,omitempty"`
 }
@@ -54,7 +56,7 @@ const maxReasonRunes = 300
 func groupOf(r *run.Result) (signature string, g failureGroup) {
 	check, text := cause(r)
 	text, _, _ = strings.Cut(text, "\n")
-	e := example{Seed: r.Seed, Exit: r.Exit, Events: r.Events, Reason: check + ": " + text, Details: analysis.ExampleOf(r)}
+	e := example{Seed: r.Seed, Exit: r.Exit, Events: r.Events, Reason: check + ": " + text, Anomaly: analysis.AnomalyOf(r), Details: analysis.ExampleOf(r)}
 	if runes := []rune(e.Reason); len(runes) > maxReasonRunes {
 		e.Reason = string(runes[:maxReasonRunes]) + "…"
 	}
@@ -66,13 +68,18 @@ func groupOf(r *run.Result) (signature string, g failureGroup) {
 	return signatureOf(r), failureGroup{Runs: 1, Smallest: e, CommonFaults: analysis.EffectiveKinds(r)}
 }
 
-// signatureOf returns what the runs that fail in the same way as r have in common.
+// signatureOf returns what the runs that fail in the same way as r have in common. A check can have one
+// message for several anomalies, and the title of a finding must be true of all its runs.
 func signatureOf(r *run.Result) string {
-	if r.Triage != nil {
-		return outcomeOf(r) + ": " + r.Triage.Group
-	}
 	check, text := cause(r)
-	return run.Signature(r.Exit, check, text)
+	signature := run.Signature(r.Exit, check, text)
+	if r.Triage != nil {
+		signature = outcomeOf(r) + ": " + r.Triage.Group
+	}
+	if anomaly := analysis.AnomalyOf(r); anomaly != "" {
+		signature += " (" + anomaly + ")"
+	}
+	return signature
 }
 
 // cause returns the first check that accounts for a run's exit code, and its summary.

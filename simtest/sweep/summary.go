@@ -40,7 +40,8 @@ type summary struct {
 	Spaces []space.Counts `json:"spaces,omitempty"`
 	Filled []space.Report `json:"spaces_filled,omitempty"` // set only for the final output
 
-	Matrix   []analysis.Row `json:"matrix,omitempty"` // set only for the final output
+	Matrix   []analysis.Row `json:"matrix,omitempty"`              // set only for the final output
+	Untested []string       `json:"untested_guarantees,omitempty"` // the same
 	document *analysis.Document
 }
 
@@ -135,7 +136,9 @@ func (sum *summary) of(scenario string) *tally {
 func (sum *summary) add(r *run.Result) {
 	sum.Runs++
 	sum.Exit = run.Gravest(sum.Exit, r.Exit)
-	sum.miss(r.Probes, slices.Sorted(slices.Values(r.Unreached)))
+	if !r.TestsApplication() {
+		sum.miss(r.Probes, slices.Sorted(slices.Values(r.Unreached)))
+	}
 	sum.NoCoverage = sum.NoCoverage || r.NoCoverage
 	sum.Spaces = space.Merge(sum.Spaces, r.Spaces)
 	t := sum.of(r.Scenario)

@@ -11,6 +11,7 @@ import (
 	"simulacrum/internal/fairshare"
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/internal/analysis"
 	"simulacrum/simtest/run"
 )
 
@@ -27,6 +28,7 @@ type sweeping struct {
 	search   *search // nil without -search
 
 	descriptions map[string]run.Description // see describe
+	commentary   analysis.Commentary
 
 	mu       sync.Mutex
 	results  results
@@ -41,23 +43,30 @@ type sweeping struct {
 	err      error
 }
 
-// Run makes all runs that are asked for, prints what they gave, and returns the exit
-// code. build tells builds of the program apart: results of another are not used. An
-// error means that the sweep itself could not go on.
+// Run makes all runs that are asked for, prints their results, and returns the exit code. build names
+// the program's build: results of another are not used. An error means that the sweep itself could
+// not continue. However it ends, the file of -junit agrees with its exit code.
 func Run(c *output.Console, runner run.Runner, o *flags.Options, build string) (code int, err error) {
+	if err := checkJUnit(o.JUnit); err != nil {
+		return 0, err
+	}
+	var suites []junitSuite
+	defer func() { err = errors.Join(err, writeJUnit(o.JUnit, suites, code, err)) }()
 	s, err := open(c, runner, o, build)
 	if err != nil {
 		return 0, err
 	}
-	defer func() { // network file systems tell of lost writes when a file is closed
+	defer func() { // network file systems report lost writes when a file is closed
 		err = errors.Join(err, s.results.Close())
 	}()
 	if o.Jobs == 0 {
 		sum := s.judged()
+		suites = s.junitSuites(sum)
 		return sum.Exit, s.printProgress(sum)
 	}
 	c.Warn(s.inputWarnings()...)
-	return s.run()
+	code, suites, err = s.run()
+	return code, err
 }
 
 // describe returns the description of a scenario. It asks the runner only once, since that builds guests.
@@ -82,17 +91,15 @@ func (s *sweeping) inputWarnings() (warnings []string) {
 	return warnings
 }
 
-// run makes the missing runs, prints the summary of all, and returns the exit code.
-func (s *sweeping) run() (int, error) {
+// run makes the missing runs and prints the summary of all. It returns the exit code, and the results
+// for -junit.
+func (s *sweeping) run() (int, []junitSuite, error) {
 	c, o, start := s.console, s.opts, s.console.Now()
-	if err := s.checkJUnit(); err != nil {
-		return 0, err
-	}
 	s.makeMissing()
 	s.mu.Lock() // against runs that go on after Ctrl-C
 	defer s.mu.Unlock()
 	if s.err != nil {
-		return 0, s.err
+		return 0, nil, s.err
 	}
 	sum := s.judged()
 	sum.Wall = int64(c.Now().Sub(start))
@@ -105,7 +112,7 @@ func (s *sweeping) run() (int, error) {
 	s.tellGitHub(sum)
 	account := s.account(sum)
 	account.Stopped = s.stopped && s.trials.sharded
-	return account.Exit(), errors.Join(err, s.writeJUnit(sum))
+	return account.Exit(), s.junitSuites(sum), err
 }
 
 // makeMissing makes the runs that have no result, and then the reports of failures that lack one.
@@ -162,6 +169,9 @@ func open(c *output.Console, runner run.Runner, o *flags.Options, build string) 
 		}
 	}
 	s.trials.grouped = s.groupedScenarios()
+	if err := s.readCommentary(); err != nil {
+		return nil, err
+	}
 	f, err := openFolder(o, build)
 	if err != nil {
 		return nil, err

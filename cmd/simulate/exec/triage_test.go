@@ -46,7 +46,7 @@ func TestFindingsAndErrorsAreGrouped(t *testing.T) {
 		t.Errorf("an equal failure is printed again:\n%s", printed)
 	}
 	page, _ := os.ReadFile(filepath.Join(dir, "exec", "index.html"))
-	expect(t, 0, 0, string(page), totals, "1 × finding", "2 × error reached the caller")
+	expect(t, 0, 0, string(page), totals, "1 × finding", "2 × error reached the caller", "Analysis of the application ", "5.1 Failed test", "Latency and faults")
 }
 
 func TestVerdictsOnData(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/racesearch"
 	"simulacrum/internal/app/upstream"
+	"simulacrum/internal/buildinfo"
 	"simulacrum/internal/process"
 	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/cli/output"
@@ -320,6 +321,31 @@ func (r *suiteRunner) Explain(res *run.Result) string {
 	}
 	b.WriteString("to replay the database's side exactly, without the command:\n")
 	return b.String()
+}
+
+// maxNameRunes limits the command in the name of an application, since it can be a whole script.
+const maxNameRunes = 60
+
+// applicationName names the application by its folder and its command, as in "the application shop (npm test)".
+func (r *suiteRunner) applicationName() string {
+	command := strings.Join(strings.Fields(strings.Join(r.Argv, " ")), " ")
+	if r.server != nil {
+		command = r.server.Scrub(command)
+	}
+	if runes := []rune(command); len(runes) > maxNameRunes {
+		command = string(runes[:maxNameRunes]) + "…"
+	}
+	dir, err := os.Getwd()
+	if err != nil {
+		return "the application " + command
+	}
+	return fmt.Sprintf("the application %s (%s)", filepath.Base(dir), command)
+}
+
+// Describe implements run.Describer. It knows only the application's commit.
+func (r *suiteRunner) Describe(run.Request) (run.Description, error) {
+	commit := buildinfo.CommitOf(".")
+	return run.Description{Commit: commit.Hash, Modified: commit.Modified}, nil
 }
 
 // Scenarios implements run.Runner.

@@ -217,7 +217,8 @@ func (t *trial) judgeExit(check, subject string, exit error) checker.Verdict {
 	case exit == nil:
 		return checker.Verdict{Check: check, Valid: checker.OK, Summary: subject + " exited with status 0"}
 	case errors.Is(exit, errTimeout):
-		return checker.Verdict{Check: checkTimeout, Valid: checker.Violation, Summary: fmt.Sprintf("%s was killed after the -timeout of %v", subject, t.timeout)}
+		summary := fmt.Sprintf("%s was killed after the -timeout of %v", subject, t.timeout)
+		return checker.Verdict{Check: checkTimeout, Valid: checker.Violation, Summary: summary, Anomalies: []checker.Anomaly{{Kind: checker.TestTimeout}}}
 	}
 	return checker.Verdict{Check: check, Valid: checker.Violation, Summary: subject + " failed with " + exit.Error()}
 }
@@ -332,7 +333,7 @@ func (s *session) judgeFaults() checker.Verdict {
 func (r *suiteRunner) conclude(s *session) (*run.Result, error) {
 	s.Caveats = slices.Compact(slices.Sorted(slices.Values(s.Caveats)))
 	if s.Report == nil {
-		return s.concludeUnrecorded(r.ReplayCommand(s.trial.seed))
+		return s.concludeUnrecorded(r.ReplayCommand(s.trial.seed), r.applicationName())
 	}
 	q := run.Request{Scenario: filepath.Join(s.dir, ScenarioFile), Out: s.dir, Program: r.console.Name(), Failures: true}
 	res, err := s.Report(q, s.Result, s.wall)
@@ -342,5 +343,9 @@ func (r *suiteRunner) conclude(s *session) (*run.Result, error) {
 	// How much of the database's code a suite reaches is of no interest to its authors.
 	res.Probes, res.Unreached, res.Ranges = 0, nil, nil
 	res.Triage, res.Goals = s.triage, append(res.Goals, s.Goals...)
+	if res.Design != nil {
+		res.Design.System, res.Design.Version, res.Design.Application = r.applicationName()+" on the simulated database", "", true
+	}
+	res.Judge() // the triage may excuse a violation
 	return res, nil
 }

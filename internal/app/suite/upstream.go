@@ -19,6 +19,7 @@ import (
 	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/app/racesearch"
 	"simulacrum/internal/app/upstream"
+	"simulacrum/internal/guarantee"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )
@@ -116,8 +117,8 @@ func (d replayCopy) Close() error {
 }
 
 // concludeUnrecorded returns the result of a run that has no recording, and writes its report if it
-// has failed. again is the command line that runs it again.
-func (s *session) concludeUnrecorded(again string) (*run.Result, error) {
+// has failed. again is the command line that runs it again, and application names what it tests.
+func (s *session) concludeUnrecorded(again, application string) (*run.Result, error) {
 	r := &run.Result{Seed: s.trial.seed, Wall: int64(s.wall), Trace: run.NoTrace, Faults: inject.FaultCounts(s.Injections), Obligations: s.Obligations, Triage: s.triage}
 	if server := s.trial.server; server != nil {
 		r.Topology, r.Caveats = "PostgreSQL "+server.Version, []string{upstreamCaveat}
@@ -131,12 +132,14 @@ func (s *session) concludeUnrecorded(again string) (*run.Result, error) {
 	r.Warnings, r.Goals = r.Caveats, s.Goals
 	for _, v := range s.Verdicts {
 		shown := run.Verdict{Check: v.Check, Verdict: v.Valid.String(), Liveness: v.Check == checkTimeout, Unjudged: v.Unjudged, Summary: v.Summary}
+		shown.Anomalies = guarantee.AnomaliesOf(&v)
 		if v.Valid != checker.OK {
 			shown.Details = v.Details
 		}
 		r.Verdicts = append(r.Verdicts, shown)
 	}
-	r.Design = &run.Design{System: "a test suite on " + cmp.Or(r.Topology, "the simulated database")}
+	r.Design = &run.Design{System: application + " on " + cmp.Or(r.Topology, "the simulated database"), Application: true}
+	r.Circumstances.Faulted = slices.ContainsFunc(r.Faults, func(f run.FaultCount) bool { return f.Effects > 0 })
 	r.Judge()
 	if r.Exit == run.ExitOK {
 		return r, nil
@@ -144,7 +147,7 @@ func (s *session) concludeUnrecorded(again string) (*run.Result, error) {
 	r.Sketch = s.raceSketch()
 	page := report.Report{
 		Title: "A test suite on " + cmp.Or(r.Topology, "the simulated database"), Scenario: "exec", Seed: r.Seed, WallTime: s.wall, SimTime: s.wall,
-		Verdicts: s.Verdicts, Faults: inject.ReportRows(s.Injections), Warnings: r.Warnings, Reproduce: again, Race: r.Sketch,
+		Verdicts: s.Verdicts, Faults: inject.ReportRows(s.Injections), Warnings: r.Warnings, Reproduce: again, Race: r.Sketch, Circumstances: &r.Circumstances,
 	}
 	r.Files = []string{filepath.Join(s.dir, "index.html")}
 	return r, page.Write(s.dir)

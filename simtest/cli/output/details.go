@@ -43,7 +43,7 @@ func (c *Console) reportDetails(w io.Writer, q run.Request, r *run.Result) {
 	}
 	reportRanges(w, r.Ranges)
 	reportFlows(w, r.Flows)
-	if len(r.Unreached) > 0 && !r.Cut { // a run that was cut may not have come to them yet
+	if len(r.Unreached) > 0 && !r.Cut && !r.TestsApplication() { // a run that was cut may not have come to them yet
 		head := fmt.Sprintf("probes never reached: %d", len(r.Unreached))
 		if r.Probes > 0 {
 			head += fmt.Sprintf(" of %d", r.Probes)

@@ -45,8 +45,12 @@ func (c *Console) reportSummary(w io.Writer, q run.Request, r *run.Result) {
 			fmt.Fprintf(w, "%-*s%s\n", labelWidth, label, strings.ReplaceAll(text, "\n", "\n"+strings.Repeat(" ", labelWidth)))
 		}
 	}
-	row("held", limitLines(wrap(guarantee.Headline(r.CheckerVerdicts())), maxCheckLines))
-	row(checker.NotJudged, notJudgedText(r))
+	account := guarantee.Judge(r.JudgedVerdicts(), r.Circumstances)
+	row("anomalies", limitLines(wrap(strings.Join(account.Titles(), "; ")), maxCheckLines))
+	row("violated", strings.Join(wrap(account.Phrase(guarantee.Violated)), "\n"))
+	row("undecided", strings.Join(wrap(account.Phrase(guarantee.Undecided)), "\n"))
+	row("held", limitLines(wrap(account.Headline()), maxCheckLines))
+	row(checker.NotJudged, limitLines(wrap(account.Phrase(guarantee.Untested)), 1))
 	row("warning", warningsText(r.Warnings))
 	row("system", systemText(r))
 	row("operations", operationsText(r.Operations))
@@ -147,15 +151,6 @@ func faultsText(faults []run.FaultCount) string {
 		text += fmt.Sprintf("; %d without effect", idle)
 	}
 	return limitLines(wrap(text), 2)
-}
-
-// notJudgedText names the guarantees whose checks had nothing to judge.
-func notJudgedText(r *run.Result) string {
-	names := guarantee.NotJudged(r.CheckerVerdicts())
-	for i, name := range names {
-		names[i] = guarantee.InSentence(name)
-	}
-	return limitLines(wrap(strings.Join(names, "; ")), 1)
 }
 
 func latencyText(l *checker.Latency) string {

@@ -16,6 +16,7 @@ import (
 func judged(verdict, model string, refuted ...string) *run.Result {
 	c := &checker.Consistency{Checked: model, Tested: model, Refuted: refuted}
 	r := &run.Result{Scenario: "s", Seed: 1, Verdicts: []run.Verdict{{Check: "list-append", Verdict: verdict, Consistency: c}}}
+	r.Circumstances.Concurrent = true
 	r.Judge()
 	return r
 }
@@ -41,8 +42,11 @@ func drawResult(t *rapid.T) *run.Result {
 	for _, kind := range rapid.SliceOf(rapid.StringMatching("[a-z]")).Draw(t, "kinds") {
 		r.Operations = append(r.Operations, run.OpCount{Kind: kind, OK: 1})
 	}
+	bound := rapid.Int64Range(0, 3e9).Draw(t, "bound")
+	r.Parameters = &run.Parameters{Recovery: bound, MaxOffset: bound, Failovers: []run.FailoverBound{{Kind: "crash", Bound: bound}}}
+	r.RoundTrips = []run.RoundTrip{{From: "a", To: "b", Min: bound / 200, Max: bound / 100}}
 	failure := rapid.SampledFrom(failureKinds).Draw(t, "failure").Name
-	r.Exposures = []run.Exposure{{Failure: failure, Requests: 3, Answered: small.Draw(t, "answered"), Outage: rapid.Int64Range(0, 30e9).Draw(t, "outage")}}
+	r.Exposures = []run.Exposure{{Failure: failure, AtRisk: rapid.Bool().Draw(t, "at risk"), Requests: 3, Answered: small.Draw(t, "answered"), Outage: rapid.Int64Range(0, 30e9).Draw(t, "outage")}}
 	return r
 }
 
@@ -107,7 +111,7 @@ func TestMapOfModels(t *testing.T) {
 
 func TestCellNeedsBothInOneRun(t *testing.T) {
 	partitioned := judged(run.WordOK, "linearizable")
-	partitioned.Exposures = []run.Exposure{{Failure: run.Partition}}
+	partitioned.Exposures = []run.Exposure{{Failure: run.Partition, AtRisk: true}}
 	gaps := documentOf(partitioned, judged(run.WordOK, "serializable")).Gaps()
 	if len(gaps) != 1 || gaps[0] != "Serializability: not tested under partitions." {
 		t.Errorf("the gaps are %q", gaps)
@@ -154,7 +158,7 @@ func TestOnlyFaultsAtStatementsNeedNoExposure(t *testing.T) {
 
 func TestInjectedErrorViolatesNothing(t *testing.T) {
 	for class, want := range map[run.Class]string{run.ClassError: "undecided", run.ClassFinding: "violated"} {
-		r := &run.Result{Verdicts: []run.Verdict{{Check: "liveness", Verdict: run.WordViolation}}, Triage: &run.Triage{Class: class}}
+		r := &run.Result{Verdicts: []run.Verdict{{Check: "liveness", Verdict: run.WordViolation, Anomalies: []checker.Anomaly{{Kind: checker.TestTimeout}}}}, Triage: &run.Triage{Class: class}}
 		if row := documentOf(r).Matrix[0]; row.Guarantee != "Own tests" || row.All.Class() != want {
 			t.Errorf("the class %s leaves %s %s", class, row.Guarantee, row.All.Class())
 		}

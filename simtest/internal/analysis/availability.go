@@ -53,6 +53,7 @@ func (d distribution) median() (bucket int) {
 // impact is what clients saw of one kind of failure.
 type impact struct {
 	Runs         int `json:"runs"`
+	AtRisk       int `json:"at_risk,omitempty"` // the runs in which it met the clients' work
 	InFlight     int `json:"in_flight,omitempty"`
 	Transactions int `json:"transactions,omitempty"`
 	// The distributions cover the runs in which a request overlapped the failure.
@@ -64,11 +65,15 @@ type impact struct {
 }
 
 func impactOf(x run.Exposure) impact {
+	atRisk := 0
+	if x.AtRisk {
+		atRisk = 1
+	}
 	if x.Requests == 0 {
-		return impact{Runs: 1}
+		return impact{Runs: 1, AtRisk: atRisk}
 	}
 	return impact{
-		Runs: 1, InFlight: x.InFlight, Transactions: x.Transactions,
+		Runs: 1, AtRisk: atRisk, InFlight: x.InFlight, Transactions: x.Transactions,
 		Answered:      distributionOf(int64(100*x.Answered/x.Requests), percentLimits),
 		Outage:        distributionOf(x.Outage/int64(time.Second), secondsLimits),
 		Recovery:      distributionOf(x.Recovery/int64(time.Second), secondsLimits),
@@ -78,7 +83,7 @@ func impactOf(x run.Exposure) impact {
 
 func (i impact) plus(o impact) impact {
 	return impact{
-		Runs: i.Runs + o.Runs, InFlight: i.InFlight + o.InFlight, Transactions: i.Transactions + o.Transactions,
+		Runs: i.Runs + o.Runs, AtRisk: i.AtRisk + o.AtRisk, InFlight: i.InFlight + o.InFlight, Transactions: i.Transactions + o.Transactions,
 		Answered: i.Answered.plus(o.Answered), Outage: i.Outage.plus(o.Outage), Recovery: i.Recovery.plus(o.Recovery),
 		LongestOutage: max(i.LongestOutage, o.LongestOutage), LongestRecovery: max(i.LongestRecovery, o.LongestRecovery),
 	}

@@ -5,5 +5,5 @@
 //
 // Evidence has a size that does not depend on the number of runs, and merges in any order. So a
 // sweep can store it for a block of runs, and the document does not depend on how the sweep was
-// divided. For the same reason the document has no wall times.
+// divided. For the same reason the document has no wall times, apart from the day of the sweep.
 package analysis

@@ -16,12 +16,17 @@ import (
 type Campaign struct {
 	Exit                   int
 	Command, Build, Traces string
+	// Date is the day of the sweep, such as "2026-03-01".
+	Date       string
+	Commentary Commentary
 	// NotRun counts the planned runs without a result.
 	NotRun int
 	// Recorded is set if each scenario is one history that another test has recorded.
 	Recorded bool
 	// Real is set if the runs were not simulated, and Guided if they were no independent samples.
 	Real, Guided bool
+	// Live is set if an outside program took part in them.
+	Live bool
 	// Notes are further sentences of the summary.
 	Notes []string
 
@@ -41,6 +46,8 @@ type Scenario struct {
 	Simulated    time.Duration
 	// GuestBuild is set if the scenario has guest programs.
 	GuestBuild string
+	// Commit is that of the code that it tests, or "".
+	Commit string
 	// Warnings say what its runs did not test.
 	Warnings []string
 	Evidence
@@ -79,7 +86,9 @@ type Unreached struct {
 type Finding struct {
 	Exit            int
 	Outcome, Reason string
-	// Injected is set if the failure is only an injected error that reached its caller.
+	// Anomaly is the title of what the runs have in common, if they ended with a violation.
+	Anomaly string
+	// Injected is set if the failure is only an injected error or delay that reached its caller.
 	Injected bool
 	// Runs counts all runs of the Scenarios that had this failure.
 	Failed, Runs int
@@ -99,10 +108,16 @@ type Finding struct {
 
 // Example is the part of a failed run's result that a finding shows.
 type Example struct {
-	Violated    []string       `json:"violated,omitempty"` // guarantees
-	Explanation string         `json:"explanation,omitempty"`
-	Faults      []string       `json:"faults,omitempty"` // the first of those with an effect
-	Sketch      *report.Sketch `json:"sketch,omitempty"`
+	// Meaning explains the finding's anomaly, and At is when that became evident, or 0.
+	Meaning string `json:"meaning,omitempty"`
+	At      int64  `json:"at_ns,omitempty"`
+	// Anomalies has the titles of all anomalies of the run, and Violated the guarantees that they refute.
+	Anomalies   []string             `json:"anomalies,omitempty"`
+	Violated    []string             `json:"violated,omitempty"`
+	Explanation string               `json:"explanation,omitempty"`
+	Faults      []string             `json:"faults,omitempty"` // the first of those with an effect
+	Sketch      *report.Sketch       `json:"sketch,omitempty"`
+	Chart       *report.LatencyChart `json:"latency_chart,omitempty"`
 }
 
 // Limits that keep the document below 5 MB, whatever the runs contain. Each cut is stated.
@@ -203,13 +218,13 @@ func (d *Document) Topologies() (all []topology) {
 }
 
 type permittedAnomaly struct {
-	guarantee.Anomaly
+	guarantee.PermittedAnomaly
 	occurrences
 }
 
 // Permitted returns the permitted anomalies that some run has looked for.
 func (d *Document) Permitted() (all []permittedAnomaly) {
-	for _, anomaly := range guarantee.Anomalies() {
+	for _, anomaly := range guarantee.PermittedAnomalies() {
 		if o := d.total.Permitted[anomaly.Name]; o.Searched > 0 {
 			all = append(all, permittedAnomaly{anomaly, o})
 		}

@@ -17,6 +17,7 @@ type Evidence struct {
 	Design      *run.Design `json:"design,omitempty"`
 	FewestNodes int         `json:"fewest_nodes,omitempty"`
 	Operations  operations  `json:"operations,omitzero"`
+	Parameters  parameters  `json:"parameters,omitzero"`
 
 	Claims    sums[string, claim]       `json:"claims,omitempty"` // by guarantee
 	Models    sums[string, modelRuns]   `json:"models,omitempty"`
@@ -116,17 +117,51 @@ func (c Cell) plus(other Cell) Cell {
 	return c
 }
 
-// claim is the evidence on one guarantee.
+// claim is the evidence on one guarantee. It has no runs if its checks passed without testing it.
 type claim struct {
 	Checks []string                `json:"checks"`
 	All    Cell                    `json:"all"`
 	Under  sums[run.Failure, Cell] `json:"under,omitempty"`
+	// Listed is set unless the guarantee has only held as a part of a stronger model.
+	Listed bool `json:"listed,omitempty"`
+	// Lacking is set if some run has not tested the guarantee because it lacked what that needs.
+	Lacking bool `json:"lacking,omitempty"`
+}
+
+// claimOf returns what one run shows about a guarantee under each of its failures.
+func claimOf(j guarantee.Judgment, name Run, had checker.Circumstances, exposures []run.Exposure) claim {
+	if j.State == guarantee.Untested {
+		return claim{Lacking: guarantee.Named(j.Name).Needs.IsLacking(had)}
+	}
+	c := claim{Checks: j.Checks, All: cellOf(j.State, 1), Listed: !j.Implied}
+	c.All.Example = name
+	for _, x := range exposures {
+		if j.State == guarantee.Violated || putsAtRisk(x, j) {
+			c.Under.add(x.Failure, c.All)
+		}
+	}
+	return c
+}
+
+// putsAtRisk reports whether a failure has met the work that a guarantee is about.
+func putsAtRisk(x run.Exposure, j guarantee.Judgment) bool {
+	if !x.AtRisk || j.State != guarantee.Held {
+		return x.AtRisk
+	}
+	switch guarantee.Named(j.Name).Needs {
+	case guarantee.NeedsSurvival:
+		return x.Survived
+	case guarantee.NeedsFailover:
+		return x.FailedOver
+	}
+	return true
 }
 
 func (c claim) plus(other claim) claim {
 	c.Checks = union(c.Checks, other.Checks)
 	c.All = c.All.plus(other.All)
 	c.Under.merge(other.Under)
+	c.Listed, c.Lacking = c.Listed || other.Listed, c.Lacking || other.Lacking
 	return c
 }
 
@@ -185,20 +220,17 @@ func (o occurrences) plus(p occurrences) occurrences {
 
 // Add counts a run.
 func (e *Evidence) Add(r *run.Result) {
-	name, verdicts, exposures := Run{r.Scenario, r.Seed}, verdictsOf(r), exposuresOf(r)
+	name, verdicts, exposures := Run{r.Scenario, r.Seed}, r.JudgedVerdicts(), exposuresOf(r)
+	account, parameters := guarantee.Judge(verdicts, r.Circumstances), parametersOf(r)
+	e.Parameters.merge(&parameters)
 	e.addDesign(r.Design, r.Nodes)
 	for _, op := range r.Operations {
 		e.Operations = e.Operations.plus(operations{op.OK, op.Failed, op.Info, []string{op.Kind}})
 	}
-	for _, j := range guarantee.Judge(verdicts) {
-		c := claim{Checks: j.Checks, All: cellOf(j.State, 1)}
-		c.All.Example = name
-		for _, x := range exposures {
-			c.Under.add(x.Failure, c.All)
-		}
-		e.Claims.add(j.Name, c)
+	for _, j := range account.Judgments {
+		e.Claims.add(j.Name, claimOf(j, name, r.Circumstances, exposures))
 	}
-	e.addModels(verdicts, r.Permitted)
+	e.addModels(account.Models, r.Permitted)
 	for _, x := range exposures {
 		e.Impacts.add(x.Failure, impactOf(x))
 	}
@@ -215,33 +247,11 @@ func (e *Evidence) Add(r *run.Result) {
 	}
 }
 
-// verdictsOf returns the verdicts of a run as evidence. A test suite that fails has violated nothing
-// if its triage blames the injected error or the delay.
-func verdictsOf(r *run.Result) []checker.Verdict {
-	verdicts := r.CheckerVerdicts()
-	if r.Triage == nil {
-		return verdicts
-	}
-	excused := r.Triage.Class == run.ClassError || r.Triage.Class == run.ClassDelay
-	for i := range verdicts {
-		v := &verdicts[i]
-		if v.Valid != checker.Violation {
-			continue
-		}
-		if v.Check == "liveness" { // the suite's time-out
-			v.Check = "command"
-		}
-		if excused {
-			v.Valid = checker.Unknown
-		}
-	}
-	return verdicts
-}
-
 // Merge adds the evidence of other runs.
 func (e *Evidence) Merge(other *Evidence) {
 	e.addDesign(other.Design, other.FewestNodes)
 	e.Operations = e.Operations.plus(other.Operations)
+	e.Parameters.merge(&other.Parameters)
 	e.Claims.merge(other.Claims)
 	e.Models.merge(other.Models)
 	e.Impacts.merge(other.Impacts)
@@ -304,7 +314,7 @@ func exposuresOf(r *run.Result) []run.Exposure {
 	atStatement := func(f run.FaultCount) bool { return f.Effects > 0 && describeKind(f.Kind) == "" }
 	isClientFault := func(x run.Exposure) bool { return x.Failure == run.ClientFault }
 	if slices.ContainsFunc(r.Faults, atStatement) && !slices.ContainsFunc(r.Exposures, isClientFault) {
-		return append(slices.Clip(r.Exposures), run.Exposure{Failure: run.ClientFault})
+		return append(slices.Clip(r.Exposures), run.Exposure{Failure: run.ClientFault, AtRisk: true})
 	}
 	return r.Exposures
 }

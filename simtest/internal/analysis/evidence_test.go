@@ -13,7 +13,7 @@ import (
 func runOf(seed uint64, verdict string, failures ...run.Failure) *run.Result {
 	r := &run.Result{Scenario: "s", Seed: seed, Verdicts: []run.Verdict{{Check: "bank", Verdict: verdict}}}
 	for _, failure := range failures {
-		r.Exposures = append(r.Exposures, run.Exposure{Failure: failure})
+		r.Exposures = append(r.Exposures, run.Exposure{Failure: failure, AtRisk: true})
 	}
 	r.Judge()
 	return r

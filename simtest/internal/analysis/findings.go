@@ -3,19 +3,37 @@ package analysis
 import (
 	"fmt"
 	"slices"
+	"strings"
 
+	"simulacrum/checker"
 	"simulacrum/internal/guarantee"
 	"simulacrum/simtest/internal/fisher"
 	"simulacrum/simtest/run"
 )
 
+// decidingViolation returns the first violation that accounts for a run's exit code, or nil.
+func decidingViolation(r *run.Result) *checker.Verdict {
+	i := slices.IndexFunc(r.Verdicts, func(v run.Verdict) bool { return v.Exit() == r.Exit })
+	if i < 0 || !r.Violated() {
+		return nil
+	}
+	return &r.CheckerVerdicts()[i]
+}
+
+// AnomalyOf returns the title of the anomaly that accounts for a run's exit code, or "" if it has no violation.
+func AnomalyOf(r *run.Result) string {
+	if v := decidingViolation(r); v != nil {
+		return guarantee.FirstAnomaly(v).Title
+	}
+	return ""
+}
+
 // ExampleOf returns what a finding shows of a failed run.
 func ExampleOf(r *run.Result) *Example {
-	e := &Example{Sketch: r.Sketch}
-	for _, j := range guarantee.Judge(r.CheckerVerdicts()) {
-		if j.State == guarantee.Violated {
-			e.Violated = append(e.Violated, j.Name)
-		}
+	account := guarantee.Judge(r.JudgedVerdicts(), r.Circumstances)
+	e := &Example{Anomalies: account.Titles(), Violated: account.With(guarantee.Violated), Sketch: r.Sketch, Chart: r.Chart}
+	if v := decidingViolation(r); v != nil {
+		e.Meaning, e.At = guarantee.FirstAnomaly(v).Meaning, guarantee.AnomaliesOf(v)[0].At
 	}
 	deciding := slices.IndexFunc(r.Verdicts, func(v run.Verdict) bool { return v.Exit() == r.Exit })
 	if deciding >= 0 && len(r.Verdicts[deciding].Details) > 0 {
@@ -34,16 +52,28 @@ func (f Finding) IsViolation() bool {
 	return !f.Injected && (f.Exit == run.ExitSafety || f.Exit == run.ExitLiveness)
 }
 
-// Title names the guarantees that the example violates, or else its outcome.
+// Title returns the name of the anomaly, or else the outcome.
 func (f Finding) Title() string {
-	if !f.IsViolation() || f.Example == nil || len(f.Example.Violated) == 0 {
+	if !f.IsViolation() || f.Anomaly == "" {
 		return capitalize(f.Outcome)
 	}
-	var names []string
-	for _, name := range f.Example.Violated {
-		names = append(names, guarantee.InSentence(name))
+	return f.Anomaly
+}
+
+// Refutes describes what the example violates, with its other anomalies. It returns "" if nothing.
+func (f Finding) Refutes() string {
+	if !f.IsViolation() || f.Example == nil || len(f.Example.Violated) == 0 {
+		return ""
 	}
-	return "Violated: " + list(names)
+	var violated []string
+	for _, name := range f.Example.Violated {
+		violated = append(violated, guarantee.InSentence(name))
+	}
+	others := slices.DeleteFunc(slices.Clone(f.Example.Anomalies), func(title string) bool { return title == f.Anomaly })
+	if len(others) == 0 {
+		return "The example violates " + listUpTo(violated, maxGuarantees) + "."
+	}
+	return "The example also shows: " + strings.Join(others, "; ") + ". Together, its anomalies violate " + listUpTo(violated, maxGuarantees) + "."
 }
 
 // Class returns the CSS class of the finding's outcome.

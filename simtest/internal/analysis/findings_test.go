@@ -30,12 +30,12 @@ func TestOnlyAFindingAboutTheSystemIsShownAsAViolation(t *testing.T) {
 		finding      Finding
 		title, class string
 	}{
-		{Finding{Exit: run.ExitSafety}, "Violated: durability", "violation"},
+		{Finding{Exit: run.ExitSafety}, "Lost write", "violation"},
 		{Finding{Exit: run.ExitSafety, Injected: true}, "Safety violation", "vacuous"},
 		{Finding{Exit: run.ExitUnknown}, "Unknown", "unknown"},
 	} {
 		f := c.finding
-		f.Outcome, f.Example = run.Outcomes[f.Exit], &Example{Violated: []string{"Durability"}}
+		f.Outcome, f.Anomaly = run.Outcomes[f.Exit], "Lost write"
 		if f.Title() != c.title || f.Class() != c.class {
 			t.Errorf("got %q of the class %s, want %q of the class %s", f.Title(), f.Class(), c.title, c.class)
 		}

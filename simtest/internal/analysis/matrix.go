@@ -60,7 +60,8 @@ type Row struct {
 	Under []Entry `json:"failures,omitempty"`
 }
 
-// Entry counts the runs in which a failure had an effect while a guarantee was judged.
+// Entry counts the runs in which a failure put a guarantee at risk, and those that had the failure
+// and violated the guarantee.
 type Entry struct {
 	Failure run.Failure `json:"failure"`
 	// Status is "held", "undecided", "violated" or "untested".
@@ -71,6 +72,9 @@ type Entry struct {
 func (d *Document) matrix() (rows []Row) {
 	for _, name := range slices.SortedFunc(maps.Keys(d.total.Claims), guarantee.Compare) {
 		c := d.total.Claims[name]
+		if !c.Listed {
+			continue
+		}
 		row := Row{Guarantee: name, Checks: c.Checks, OnlyIn: d.onlyIn(name), All: c.All}
 		for _, kind := range d.Failures() {
 			cell := c.Under[kind.Name]
@@ -84,7 +88,7 @@ func (d *Document) matrix() (rows []Row) {
 func (d *Document) onlyIn(name string) (scenarios []string) {
 	const few = 3
 	for _, s := range d.Scenarios {
-		if _, judged := s.Claims[name]; judged {
+		if s.Claims[name].All.Runs() > 0 {
 			scenarios = append(scenarios, s.Name)
 		}
 	}
@@ -94,13 +98,21 @@ func (d *Document) onlyIn(name string) (scenarios []string) {
 	return scenarios
 }
 
+// Untested returns the guarantees whose checks ran, although no run had the evidence that they need.
+func (d *Document) Untested() (names []string) {
+	for _, name := range slices.SortedFunc(maps.Keys(d.total.Claims), guarantee.Compare) {
+		if d.total.Claims[name].All.Runs() == 0 {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // Meaning explains the guarantee.
 func (r Row) Meaning() string { return guarantee.Named(r.Guarantee).Meaning }
 
 // Class returns the worst state of the runs as a word.
-func (c Cell) Class() string {
-	return [...]string{"untested", guarantee.Held: "held", guarantee.Undecided: "undecided", guarantee.Violated: "violated"}[c.state()]
-}
+func (c Cell) Class() string { return c.state().String() }
 
 // Text returns the content of the cell. It has a symbol, so that it does not depend on color.
 func (c Cell) Text() string {

@@ -11,11 +11,8 @@ import (
 
 // modelRuns counts the runs whose checks came to the same results on consistency models.
 type modelRuns struct {
-	Runs    int      `json:"runs"`
-	Tested  []string `json:"tested,omitempty"`
-	Refuted []string `json:"refuted,omitempty"`
-	// Failed are the models whose checks did not pass. That leaves open whether weaker ones hold.
-	Failed []string `json:"failed,omitempty"`
+	Runs int `json:"runs"`
+	guarantee.Models
 	// Waived are the models that a permitted anomaly rules out.
 	Waived []string `json:"waived,omitempty"`
 }
@@ -25,28 +22,14 @@ func (m modelRuns) plus(other modelRuns) modelRuns {
 	return other
 }
 
-func (e *Evidence) addModels(verdicts []checker.Verdict, permitted []checker.Count) {
-	m := modelRuns{Runs: 1}
-	inDoubt := slices.ContainsFunc(verdicts, func(v checker.Verdict) bool { return guarantee.DoubtsModels(&v) })
-	for _, v := range guarantee.WithModels(verdicts) {
-		switch c := v.Consistency; {
-		case c == nil:
-		case v.Valid == checker.Violation || v.Valid == checker.Unknown || inDoubt && !v.Unjudged:
-			m.Refuted = union(m.Refuted, c.Refuted)
-			if v.Valid == checker.Violation && len(c.Refuted) == 0 && c.Checked != "" {
-				m.Refuted = union(m.Refuted, []string{c.Checked})
-			}
-			m.Failed = union(m.Failed, []string{c.Checked})
-		case c.Tested != "" && !v.Unjudged && guarantee.IsEvidence(verdicts):
-			m.Tested = union(m.Tested, []string{c.Tested})
-		}
-	}
-	for _, anomaly := range guarantee.Anomalies() {
+func (e *Evidence) addModels(models guarantee.Models, permitted []checker.Count) {
+	m := modelRuns{Runs: 1, Models: models}
+	for _, anomaly := range guarantee.PermittedAnomalies() {
 		if slices.ContainsFunc(permitted, func(c checker.Count) bool { return c.Name == anomaly.Name && c.N > 0 }) {
 			m.Waived = append(m.Waived, anomaly.RulesOut)
 		}
 	}
-	if len(m.Tested)+len(m.Failed)+len(m.Waived) > 0 {
+	if len(m.Tested)+len(m.Refuted)+len(m.Failed)+len(m.Waived) > 0 {
 		e.Models.add(fmt.Sprint(m.Tested, m.Refuted, m.Failed, m.Waived), m)
 	}
 }
@@ -96,16 +79,11 @@ func (d *Document) Models() []modelNode {
 }
 
 func (n *modelNode) add(m modelRuns) {
-	impliesThis := func(stronger string) bool { return recorded.Implies(stronger, n.Name) }
-	switch {
-	case guarantee.Refutes(m.Refuted, n.Name):
-		n.Violated += m.Runs
-	case slices.ContainsFunc(m.Failed, impliesThis):
-		n.Undecided += m.Runs
-	case guarantee.Refutes(m.Waived, n.Name):
+	switch state := m.State(n.Name); {
+	case state < guarantee.Undecided && guarantee.Refutes(m.Waived, n.Name):
 		n.Waived += m.Runs
-	case slices.ContainsFunc(m.Tested, impliesThis):
-		n.Held += m.Runs
+	default:
+		n.Cell = n.Cell.plus(cellOf(state, m.Runs))
 	}
 }
 

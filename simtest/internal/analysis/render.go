@@ -32,7 +32,7 @@ type page struct {
 // HTML returns the document as one page, which has no script and loads nothing.
 func (d *Document) HTML() ([]byte, error) {
 	t, err := template.New("analysis").Funcs(template.FuncMap{
-		"number": number[int], "number64": number[int64], "counted": counted, "list": list, "shorten": shorten, "method": guarantee.Method,
+		"number": number[int], "number64": number[int64], "counted": counted, "list": list, "shorten": shorten, "method": guarantee.Method, "spans": spansOf,
 		"ordinal": func(i int) int { return i + 1 },
 		"percent": func(part, whole int) int { return 100 * part / whole },
 	}).Parse(pageHTML)
@@ -54,16 +54,17 @@ const (
 	maxMarkdownRows     = 40
 )
 
-// Markdown returns the short form: the summary, the findings, the matrix and the limits.
+// Markdown returns the short form: the summary, the findings, the matrix, the author's text and the limits.
 func (d *Document) Markdown() string {
 	w := &strings.Builder{}
-	fmt.Fprintf(w, "### %s: %s\n\n", d.Count(d.Runs), d.Outcome())
+	fmt.Fprintf(w, "### %s\n\n", output.Markdown(d.DatedTitle()))
+	fmt.Fprintf(w, "**%s: %s**\n\n", d.Count(d.Runs), d.Outcome())
 	for _, s := range d.Summary() {
 		fmt.Fprintf(w, "- **%s.** %s\n", s.Label, output.Markdown(s.Text))
 	}
-	findings := [][]string{{"finding", "rate", "smallest example", "command"}}
+	findings := [][]string{{"finding", "reason", "rate", "smallest example", "command"}}
 	for _, f := range d.Findings {
-		findings = append(findings, []string{f.Outcome + ": " + f.Reason, number(f.Failed) + " of " + number(f.Runs), d.Name(f.Smallest), f.Command})
+		findings = append(findings, []string{f.Title(), f.Outcome + ": " + f.Reason, number(f.Failed) + " of " + number(f.Runs), d.Name(f.Smallest), f.Command})
 	}
 	writeTable(w, findings, maxMarkdownFindings)
 	matrix := [][]string{{"guarantee", "all " + d.Units()}}
@@ -81,11 +82,38 @@ func (d *Document) Markdown() string {
 	if len(d.Matrix) > 0 {
 		fmt.Fprintf(w, "\nThe cells count %s: ✓ held, ✕ violated, ? undecided.\n", d.Units())
 	}
+	d.writeCommentary(w)
 	fmt.Fprintf(w, "\n%s\n\nCommand: %s\n", output.Markdown(strings.Join(d.Limits(), " ")), output.Markdown(shorten(d.Command)))
 	if d.Traces != "" {
 		fmt.Fprintf(w, "\ntraces %s\n", d.Traces)
 	}
 	return w.String()
+}
+
+// DatedTitle returns the title with the day of the sweep.
+func (d *Document) DatedTitle() string {
+	if d.Date == "" {
+		return d.Title()
+	}
+	return d.Title() + " (" + d.Date + ")"
+}
+
+// writeCommentary writes the author's text, and then the heading of the limits if there was any.
+func (d *Document) writeCommentary(w *strings.Builder) {
+	c := &d.Commentary
+	if len(c.Background) > 0 {
+		fmt.Fprintf(w, "\n#### %s\n%s", backgroundHeading, c.Background.Markdown())
+	}
+	for _, s := range c.Sections {
+		fmt.Fprintf(w, "\n#### %s\n", output.Markdown(s.Heading))
+		if !slices.ContainsFunc(d.Findings, s.isAbout) {
+			w.WriteString("\nNo finding of this sweep has this title.\n")
+		}
+		w.WriteString(s.Text.Markdown())
+	}
+	if len(c.Background)+len(c.Sections) > 0 {
+		w.WriteString("\n#### Limits\n")
+	}
 }
 
 // writeTable writes a table whose first row is its head, unless it has no other row.

@@ -3,6 +3,7 @@ package analysis
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -22,6 +23,8 @@ func (d *Document) Summary() []statement {
 	all := []statement{
 		{"Tested", d.tested()},
 		{"Failures", d.injected()},
+		{"Parameters", d.parameters()},
+		{"Found", d.found()},
 		{"Violated", d.withState(guarantee.Violated)},
 		{"Undecided", d.withState(guarantee.Undecided)},
 		{"Held", cmp.Or(d.withState(guarantee.Held), "No guarantee was shown to hold.")},
@@ -47,12 +50,47 @@ func (d *Document) Headline() string {
 	return text
 }
 
+// Title names the system with its version, or else with its commit. The author may have chosen a name.
+func (d *Document) Title() string {
+	if d.Commentary.Subject != "" {
+		return "Analysis of " + shorten(d.Commentary.Subject)
+	}
+	var versions []string
+	for _, s := range d.Scenarios {
+		if s.Design != nil && s.Design.Version != "" {
+			versions = union(versions, []string{s.Design.Version})
+		}
+	}
+	title := "Analysis of " + d.Subject()
+	switch commits := d.commits(); {
+	case len(d.systems()) != 1:
+	case len(versions) == 1:
+		title += ", version " + versions[0]
+	case len(commits) == 1:
+		title += ", at commit " + commits[0]
+	}
+	return title
+}
+
+// commits returns those of the tested code, as far as they are known.
+func (d *Document) commits() (all []string) {
+	for _, s := range d.Scenarios {
+		if s.Commit != "" {
+			all = union(all, []string{s.Commit})
+		}
+	}
+	return all
+}
+
 // Subject names what was tested.
 func (d *Document) Subject() string {
 	if d.Recorded {
 		return "recorded histories"
 	}
-	var systems []string
+	return cmp.Or(list(d.systems()), "nothing")
+}
+
+func (d *Document) systems() (systems []string) {
 	for _, s := range d.Scenarios {
 		if s.Design != nil && s.Design.System != "" {
 			systems = union(systems, []string{s.Design.System})
@@ -60,7 +98,7 @@ func (d *Document) Subject() string {
 			systems = union(systems, []string{s.Name})
 		}
 	}
-	return cmp.Or(list(systems), "nothing")
+	return systems
 }
 
 func (d *Document) tested() string {
@@ -84,7 +122,52 @@ func (d *Document) tested() string {
 	for _, s := range d.Scenarios {
 		builds = union(builds, []string{cmp.Or(s.GuestBuild, d.Build)})
 	}
-	return text + " The build is " + cmp.Or(list(builds), d.Build) + "."
+	if commits := d.commits(); len(commits) > 0 {
+		text += " The tested code is from the " + plural(len(commits), "commit") + " " + list(commits) + "."
+	} else if d.Runs > 0 {
+		text += " No commit of the tested code is known."
+	}
+	label := " The build is "
+	if d.Live {
+		label = " The simulator's build is "
+	}
+	return text + label + cmp.Or(list(builds), d.Build) + "."
+}
+
+// found lists the anomalies of the findings. A run counts only for the one that decided its outcome.
+func (d *Document) found() string {
+	var titles []string
+	runs := map[string]int{}
+	for _, f := range d.Findings {
+		if !f.IsViolation() {
+			continue
+		}
+		if _, seen := runs[f.Title()]; !seen {
+			titles = append(titles, f.Title())
+		}
+		runs[f.Title()] += f.Failed
+	}
+	if len(titles) == 0 {
+		return ""
+	}
+	titles, omitted := limit(titles, maxListed)
+	for i, title := range titles {
+		titles[i] = title + " in " + d.Count(runs[title])
+	}
+	if omitted > 0 || d.OmittedFindings > 0 {
+		titles = append(titles, "and more")
+	}
+	return strings.Join(titles, "; ") + ". A run with several anomalies counts for the first that was reported."
+}
+
+// idleFailures returns the failures that occurred, but never met the work of the clients.
+func (d *Document) idleFailures() (names []string) {
+	for _, kind := range d.Failures() {
+		if kind.Runs > 0 && kind.AtRisk == 0 {
+			names = append(names, string(kind.Name))
+		}
+	}
+	return names
 }
 
 // failureNames returns the columns of the matrix that some run had, or those that none had.
@@ -126,7 +209,7 @@ func (d *Document) withState(state guarantee.State) string {
 	if len(parts) == 0 {
 		return ""
 	}
-	return capitalize(list(parts)) + "."
+	return capitalize(listUpTo(parts, maxGuarantees)) + "."
 }
 
 func (d *Document) permitted() string {
@@ -147,8 +230,12 @@ func (d *Document) untested() string {
 	if names := d.failureNames(false); len(names) > 0 {
 		sentences = append(sentences, capitalize(list(names))+".")
 	}
+	if names := d.idleFailures(); len(names) > 0 {
+		sentences = append(sentences, capitalize(list(names))+", which occurred while too few requests succeeded.")
+	}
+	sentences = append(sentences, d.untestedGuarantees()...)
 	if n := len(d.Gaps()); n > 0 {
-		sentences = append(sentences, "For "+counted(n, "guarantee")+", only some of the injected failures were tested, as the matrix shows.")
+		sentences = append(sentences, "For "+counted(n, "guarantee")+", not all of the injected failures were tested, as the matrix shows.")
 	}
 	if len(d.total.Models) == 0 {
 		sentences = append(sentences, "No consistency model was tested.")
@@ -162,12 +249,32 @@ func (d *Document) untested() string {
 	return strings.Join(sentences, " ")
 }
 
-// Gaps names the empty cells of the matrix, apart from the columns that are empty as a whole.
+// untestedGuarantees returns a sentence for each reason why no run has tested some guarantees.
+func (d *Document) untestedGuarantees() (sentences []string) {
+	byNeed := map[guarantee.Need][]string{}
+	for _, name := range d.Untested() {
+		need := guarantee.NeedsNothing
+		if d.total.Claims[name].Lacking {
+			need = guarantee.Named(name).Needs
+		}
+		byNeed[need] = append(byNeed[need], guarantee.InSentence(name))
+	}
+	for _, need := range slices.Backward(slices.Sorted(maps.Keys(byNeed))) {
+		why := ", for lack of " + need.String() + "."
+		if need == guarantee.NeedsNothing {
+			why = ", whose checks had nothing to judge."
+		}
+		sentences = append(sentences, capitalize(list(byNeed[need]))+why)
+	}
+	return sentences
+}
+
+// Gaps names the empty cells of the matrix, apart from the failures that no run has tested at all.
 func (d *Document) Gaps() (gaps []string) {
 	for _, row := range d.Matrix {
 		var missing []string
 		for _, entry := range row.Under {
-			if entry.Runs() == 0 && d.total.Impacts[entry.Failure].Runs > 0 {
+			if entry.Runs() == 0 && d.total.Impacts[entry.Failure].AtRisk > 0 {
 				missing = append(missing, string(entry.Failure))
 			}
 		}
@@ -278,9 +385,14 @@ func number[N int | int64](n N) string {
 // maxListed is the length of a list within a sentence. All kinds of failures fit it.
 const maxListed = 12
 
+// maxGuarantees is the length of a list of guarantees. All built-in ones fit it.
+const maxGuarantees = 50
+
 // list joins words as a sentence does.
-func list(words []string) string {
-	words, omitted := limit(words, maxListed)
+func list(words []string) string { return listUpTo(words, maxListed) }
+
+func listUpTo(words []string, most int) string {
+	words, omitted := limit(words, most)
 	if omitted > 0 {
 		words = append(slices.Clip(words), number(omitted)+" more")
 	}
