@@ -31,7 +31,7 @@ func registerAnomalies(h *history.History, o *Options, results []KeyResult, noOr
 	stored, rejected := storedByKey(o.Versions), rejectedWrites(h)
 	for _, k := range failed.keysOf(h) {
 		found := k.wrongReads(o.initial(k.key), rejected[k.key], o.SkewExceeded)
-		if stored != nil {
+		if stored != nil && k.undecidable == "" {
 			found = append(found, k.unappliedWrites(stored[k.key])...)
 		}
 		switch {
@@ -81,9 +81,9 @@ func (k *keyHistory) unappliedWrites(stored []Version) []Anomaly {
 func (o *keyOp) isAcknowledgedWrite() bool { return o.does == doesSet && !o.maybe && !o.void }
 
 // wrongReads returns the reads that no order of the writes can explain. If skewed is set, stale
-// reads are permitted. A key with increments has none, since its values have no single writer.
+// reads are permitted. A key with increments or appends has none, since its values have no single writer.
 func (k *keyHistory) wrongReads(initial history.Value, rejected []history.Value, skewed bool) (found []Anomaly) {
-	if slices.ContainsFunc(k.ops, func(o keyOp) bool { return o.does == doesAdd }) {
+	if k.undecidable != "" || slices.ContainsFunc(k.ops, func(o keyOp) bool { return o.does == doesAdd }) {
 		return nil
 	}
 	writes := k.writeTimes(initial)

@@ -372,7 +372,9 @@ func Porcupine(h *history.History, o Options) (Verdict, []KeyResult) {
 	if o.Keys != nil {
 		keys = slices.DeleteFunc(keys, func(k *searchKey) bool { return !want[k.key] })
 	}
-	return searchAll(keys, &o)
+	v, results := searchAll(keys, &o)
+	v.Anomalies = registerAnomalies(h, &o, results, func(string) bool { return true })
+	return v, results
 }
 
 // searchAll searches keys with rising numbers of steps.

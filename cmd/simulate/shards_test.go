@@ -296,7 +296,7 @@ func TestSweepInCI(t *testing.T) {
 	f.idle = true
 	code, text := sweepFolder(t, a, dir, "-scenario all -seeds 1-20 -junit "+junit)
 	for _, want := range []string{
-		"\n::error title=mixed%2C seed 1%3A safety violation::linearizable: violation: key x: a read missed an acknowledged write%0Asimulate -scenario mixed -seed 1 -out ",
+		"\n::error title=mixed%2C seed 1%3A safety violation::linearizable: violation: key x: a read missed an acknowledged write%0Aanomalies: Failed check linearizable%0Aviolated: check linearizable%0Asimulate -scenario mixed -seed 1 -out ",
 		"\n::error title=calm%3A vacuous::never in 20 runs: merges\n",
 	} {
 		if !strings.Contains(text, want) {
@@ -307,7 +307,7 @@ func TestSweepInCI(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"\n| safety violation: linearizable: key x: ", " | 2 of 20 | mixed, seed 1 | ", "\n| guarantee | all runs | node loss |", "so the sweep is vacuous: merges"} {
+	for _, want := range []string{"\n| Failed check linearizable | safety violation: linearizable: key x: ", " | 2 of 20 | mixed, seed 1 | ", "\n| guarantee | all runs | node loss |", "so the sweep is vacuous: merges"} {
 		if !strings.Contains(string(summary), want) {
 			t.Errorf("the page lacks %q:\n%s", want, summary)
 		}

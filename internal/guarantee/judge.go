@@ -137,8 +137,8 @@ func missesLosses(s *checker.Sensitivity) bool {
 // addUnknown adds a check that gave up, or whose violation may have an excuse.
 func (j *judge) addUnknown(v *checker.Verdict) {
 	j.models.addFailure(v)
-	if len(v.Anomalies) == 0 {
-		for _, g := range ownGuarantees(v) {
+	for _, g := range ownGuarantees(v) {
+		if len(v.Anomalies) == 0 || g.exact || g.isUnnamedModel {
 			j.add(g.Name, v.Check, Undecided)
 		}
 	}

@@ -58,7 +58,7 @@ func TestJudge(t *testing.T) {
 		{"durability needs a write whose loss would show", []checker.Verdict{covering}, "+Serializability +Durability"},
 		{"an unnamed violation leaves weaker guarantees open", []checker.Verdict{kept, notFresh}, "-Strict serializability ?Serializability -No stale reads ?Durability +Correct contents"},
 		{"an aborted read", []checker.Verdict{kept, found(notFresh, checker.AbortedRead)}, allModels + " +Durability +Correct contents"},
-		{"a lost write", []checker.Verdict{kept, found(notFresh, checker.LostWrite)}, allModels + " -Durability +Correct contents"},
+		{"a lost write", []checker.Verdict{kept, found(notFresh, checker.LostWrite)}, allModels + " -Durability ?Correct contents"},
 		{"a store without transactions loses a write", []checker.Verdict{found(failed("register"), checker.LostWrite)}, "-Linearizability -Durability"},
 		{"a stale read may be a loss", []checker.Verdict{found(failed("register"), checker.StaleRead)}, "-Linearizability ?Durability"},
 		{"wrong timestamps refute no model", []checker.Verdict{found(notFresh, checker.WrongTimestamps)}, "?Serializability ?No stale reads ?Durability -Consistent order"},

@@ -43,7 +43,7 @@ func CommentaryFile(scenario string) string {
 // Read adds the text of a file, if that exists. A mistake in it is a *run.UsageError.
 func (c *Commentary) Read(file string) error {
 	f, err := os.Open(file)
-	if errors.Is(err, os.ErrNotExist) {
+	if err != nil && !errors.Is(err, os.ErrPermission) { // the name of a scenario need not be a valid path
 		return nil
 	}
 	var data []byte
