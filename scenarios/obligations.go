@@ -88,6 +88,8 @@ func (x *run) recordEvidence(r *Result, verdicts []checker.Verdict) {
 		for _, v := range verdicts {
 			switch {
 			case v.Check != c.name:
+			case v.Unjudged && c.name == CheckRaces && !x.races.NeedsSharedRows():
+				o.Record(c.obligation(), runs.Met("races were tracked, and the scenario requires none"))
 			case v.Unjudged && c.byChance:
 				o.Record(c.obligation(), runs.NotThisRun(v.Summary, c.remedy))
 			default:

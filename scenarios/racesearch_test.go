@@ -232,6 +232,20 @@ func TestRaceSearchAfterLongSetup(t *testing.T) {
 	}
 }
 
+// Tracking races on the side requires no concurrency, but then shows nothing about them.
+func TestRacesAreUntestedWithoutConcurrency(t *testing.T) {
+	soak.Slow(t)
+	s, err := Parse(fmt.Sprintf(raceScenario, "isolation = 'read-committed'\n[races]\naccept = ['none']", "UPDATE t SET n = n + 1 WHERE id = 0;\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	out, _ := runForReport(t, s)
+	isUnmet := func(ob runs.Obligation) bool { return ob.Status != runs.StatusMet }
+	if out.Exit != runs.ExitOK || out.Guarantees["Freedom from races"] != "untested" || slices.ContainsFunc(out.Obligations, isUnmet) || !out.TestsApplication() {
+		t.Errorf("%s, with %v and %v of %+v", out.Outcome, out.Guarantees, out.Obligations, out.Design)
+	}
+}
+
 func TestStarvedClientIsReported(t *testing.T) {
 	soak.Slow(t)
 	text := fmt.Sprintf(raceScenario, "", "SET statement_timeout = '100ms';\nSELECT pg_advisory_lock(1);\n\\sleep 1500 ms\n")

@@ -4,12 +4,12 @@ import "simulacrum/checker"
 
 const noSharedRows = "no connection wrote a row that another used at that time, so no race was possible"
 
-// needsSharedRows reports whether the user has asked for races. They are also tracked on the side.
-func (s *Search) needsSharedRows() bool { return s.config.Strict || len(s.schedulers) > 0 }
+// NeedsSharedRows reports whether the user has asked for races. They are also tracked on the side.
+func (s *Search) NeedsSharedRows() bool { return s.config.Strict || len(s.schedulers) > 0 }
 
 // lacksEvidence reports whether the user has asked for races, and the analyzed run could not have had one.
 func (s *Search) lacksEvidence() bool {
-	return s.needsSharedRows() && !s.couldRace()
+	return s.NeedsSharedRows() && !s.couldRace()
 }
 
 // couldRace reports whether two connections of the analyzed run used a row at the same time.
