@@ -13,7 +13,8 @@ import (
 // may have reached a replica that lags.
 const minFinalReads = 2
 
-// registerAnomalies returns what is wrong with the keys that have failed, the earliest first.
+// registerAnomalies returns the anomalies of the keys that have failed, the earliest first. A lost
+// write precedes all, since a loss of data makes the reads of other keys stale long before the final reads.
 // noOrder reports whether the search has refuted a key too. Without that, and without a wrong
 // read, a violation shows only that the timestamps are wrong.
 func registerAnomalies(h *history.History, o *Options, results []KeyResult, noOrder func(key string) bool) []Anomaly {
@@ -45,6 +46,9 @@ func registerAnomalies(h *history.History, o *Options, results []KeyResult, noOr
 	}
 	slices.SortStableFunc(timed, func(a, b Anomaly) int { return cmp.Compare(a.At, b.At) })
 	var v Verdict
+	if i := slices.IndexFunc(timed, func(a Anomaly) bool { return a.Kind == LostWrite }); i >= 0 {
+		v.AddAnomaly(LostWrite, timed[i].At)
+	}
 	for _, a := range slices.Concat(timed, untimed) {
 		v.AddAnomaly(a.Kind, a.At)
 	}

@@ -34,6 +34,7 @@ func TestAnomaliesOfRegisters(t *testing.T) {
 		{[]step{write(1), {f: history.Write, value: 2, outcome: history.Fail}, read(2)}, nil, "[G1a]"},
 		{[]step{write(1), write(2), read(1)}, nil, "[stale-read]"},
 		{[]step{write(1), final(0), final(0)}, nil, "[lost-write]"},
+		{[]step{write(1), read(0), final(0), final(0)}, nil, "[lost-write stale-read]"},
 		{[]step{write(1), final(0)}, nil, "[stale-read]"},
 		{[]step{write(1), final(0), final(0), final(1)}, nil, "[stale-read]"},
 		{[]step{write(1), {f: history.Write, value: 2}, read(2), read(1)}, nil, "[not-linearizable]"},

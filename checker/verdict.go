@@ -114,7 +114,7 @@ type Verdict struct {
 	InputError *InputError `json:"input_error,omitempty"`
 	// Summary is one line.
 	Summary string `json:"summary"`
-	// Anomalies are what a violation consists of, the one of the first example first. If a check
+	// Anomalies are what a violation consists of. Reports name it after the first. If a check
 	// lists none, its name implies the kind. A pass lists those that it has seen and tolerated.
 	Anomalies []Anomaly `json:"anomalies,omitempty"`
 	// Headline is set by a check whose purpose is to measure. A report shows it as a figure.

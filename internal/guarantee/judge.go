@@ -247,7 +247,7 @@ func (a *Account) Titles() (all []string) {
 	return all
 }
 
-// FirstAnomaly returns the anomaly that the first example of a violation shows.
+// FirstAnomaly returns the anomaly after which a violation is named.
 func FirstAnomaly(v *checker.Verdict) Anomaly { return describe(AnomaliesOf(v)[0].Kind, v.Check) }
 
 // InSentence returns the name of a guarantee as it is written within a sentence.

@@ -299,8 +299,12 @@ func (d *Document) Limits() []string {
 	case d.Runs > 0:
 		limits = append(limits, fmt.Sprintf("%s did not pass. One violation can hide another, and a vacuous result counts for no guarantee.", d.Count(d.Runs-d.Passed)))
 	}
-	if names := d.failureNames(false); len(names) > 0 {
-		limits = append(limits, "Nothing is known about "+list(names)+".")
+	unknown := d.failureNames(false)
+	if d.Passed == d.Runs { // a violation counts under an idle failure too
+		unknown = append(unknown, d.idleFailures()...)
+	}
+	if len(unknown) > 0 {
+		limits = append(limits, "Nothing is known about "+list(unknown)+".")
 	}
 	if !d.Recorded && !d.Real && d.Runs > 0 {
 		mean := (d.Simulated / time.Duration(d.Runs)).Round(time.Second)
