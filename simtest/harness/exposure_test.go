@@ -8,6 +8,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/nemesis"
+	"simulacrum/sim"
 	"simulacrum/simtest/measure"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
@@ -53,7 +54,8 @@ func TestExposureNeedsAnEffectDuringTheWorkload(t *testing.T) {
 		return nemesis.Report{Fault: nemesis.Fault{Kind: kind, Who: [][]string{{"n1"}}}, Done: 1, Start: 11 * time.Second, Hits: []nemesis.Hit{hit}}
 	}
 	o := &Outcome{
-		Resolved: &spec.Resolved{Topology: twoRegions},
+		Resolved: &spec.Resolved{Topology: twoRegions, Healed: 18 * time.Second},
+		End:      sim.Time(20 * second),
 		History: &history.History{Ops: []history.Op{
 			{Client: "c1", Call: 10 * second, Return: 10*second + 1, Outcome: history.OK},
 			{Client: "c1", Call: 11 * second, Return: 13 * second, Outcome: history.Fail, Interactive: true},
@@ -66,6 +68,10 @@ func TestExposureNeedsAnEffectDuringTheWorkload(t *testing.T) {
 	want := []run.Exposure{{Failure: run.Partition, InFlight: 1, Transactions: 1, Requests: 2, Answered: 1, Outage: 7 * second, Recovery: 3 * second, AtRisk: true}}
 	if got := o.exposures(); !slices.Equal(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+	o.Healed = 17 * time.Second
+	if o.exposures()[0].AtRisk {
+		t.Error("the partition counts, although no request succeeded between the first fault and the healing")
 	}
 }
 

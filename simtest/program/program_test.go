@@ -81,7 +81,7 @@ func TestStore(t *testing.T) {
 	simtest.Run(t, store(t, "-open-sync"), 1, 3)
 	s := store(t)
 	for seed := uint64(1); ; seed++ {
-		if once(t, s, seed).Exit == run.ExitSafety {
+		if once(t, s, seed).Guarantees["Durability"] == "violated" { // only the keys that are written once can prove it
 			break
 		}
 		if seed == 10 {

@@ -5,7 +5,9 @@ import (
 	"reflect"
 	"testing"
 
+	"simulacrum/checker"
 	"simulacrum/simtest/internal/analysis"
+	"simulacrum/simtest/run"
 )
 
 func TestDetailsOfManySignaturesAreLimited(t *testing.T) {
@@ -24,5 +26,17 @@ func TestDetailsOfManySignaturesAreLimited(t *testing.T) {
 	}
 	if same := reflect.DeepEqual(forward.Groups, backward.Groups); detailed != maxDetailed || !same {
 		t.Errorf("%d examples have details; equal in both orders: %t", detailed, same)
+	}
+}
+
+func TestOneMessageWithTwoAnomaliesGivesTwoFindings(t *testing.T) {
+	var sum summary
+	for _, kind := range []checker.AnomalyKind{checker.LostWrite, checker.StaleRead} {
+		r := &run.Result{Verdicts: []run.Verdict{{Check: "register", Verdict: run.WordViolation, Summary: "not linearizable", Anomalies: []checker.Anomaly{{Kind: kind}}}}}
+		r.Judge()
+		sum.add(r)
+	}
+	if f := sum.findings(); len(f) != 2 || f[0].Title() != "Lost write" || f[1].Title() != "Stale read" {
+		t.Errorf("got %d findings, the first %q", len(f), f[0].Title())
 	}
 }

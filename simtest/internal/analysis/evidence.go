@@ -19,7 +19,8 @@ type Evidence struct {
 	Operations  operations  `json:"operations,omitzero"`
 	Parameters  parameters  `json:"parameters,omitzero"`
 
-	Claims    sums[string, claim]       `json:"claims,omitempty"` // by guarantee
+	Claims    sums[string, claim]       `json:"claims,omitempty"`    // by guarantee
+	Anomalies sums[string, count]       `json:"anomalies,omitempty"` // by title: the runs that had it
 	Models    sums[string, modelRuns]   `json:"models,omitempty"`
 	Impacts   sums[run.Failure, impact] `json:"impacts,omitempty"`
 	FaultRuns sums[string, count]       `json:"fault_runs,omitempty"` // by kind: the runs in which it had an effect
@@ -230,6 +231,9 @@ func (e *Evidence) Add(r *run.Result) {
 	for _, j := range account.Judgments {
 		e.Claims.add(j.Name, claimOf(j, name, r.Circumstances, exposures))
 	}
+	for _, title := range account.Titles() {
+		e.Anomalies.add(title, 1)
+	}
 	e.addModels(account.Models, r.Permitted)
 	for _, x := range exposures {
 		e.Impacts.add(x.Failure, impactOf(x))
@@ -253,6 +257,7 @@ func (e *Evidence) Merge(other *Evidence) {
 	e.Operations = e.Operations.plus(other.Operations)
 	e.Parameters.merge(&other.Parameters)
 	e.Claims.merge(other.Claims)
+	e.Anomalies.merge(other.Anomalies)
 	e.Models.merge(other.Models)
 	e.Impacts.merge(other.Impacts)
 	e.FaultRuns.merge(other.FaultRuns)

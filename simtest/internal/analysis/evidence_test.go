@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 
@@ -174,5 +175,24 @@ func TestScenariosAreGroupedByTheirLargestCluster(t *testing.T) {
 	}
 	if want := []string{"5 [varied large]", "3 [small]"}; !slices.Equal(got, want) {
 		t.Errorf("the layouts are %q, want %q", got, want)
+	}
+}
+
+func TestCellCountsAPassOnlyIfItsFailurePutTheGuaranteeAtRisk(t *testing.T) {
+	r := &run.Result{Scenario: "s", Seed: 1, Circumstances: checker.Circumstances{Faulted: true, FailedOver: true, Survived: true}}
+	r.Verdicts = []run.Verdict{{Check: "kept", Verdict: run.WordOK}, {Check: "recovery", Verdict: run.WordOK}, {Check: "bank", Verdict: run.WordViolation}}
+	r.Exposures = []run.Exposure{
+		{Failure: run.NodeLoss, AtRisk: true, Survived: true}, {Failure: run.ZoneLoss, AtRisk: true, FailedOver: true}, {Failure: run.RegionLoss, Survived: true, FailedOver: true},
+	}
+	got := map[string]string{}
+	for _, row := range documentOf(r).Matrix {
+		got[row.Guarantee] = fmt.Sprint(row.Under[0].Status, " ", row.Under[1].Status, " ", row.Under[2].Status)
+	}
+	want := map[string]string{
+		"Durability": "held untested untested", "Bounded failover": "untested held untested",
+		"Correct contents": "held held untested", "Application invariants": "violated violated violated",
+	}
+	if !maps.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -134,30 +134,21 @@ func (d *Document) tested() string {
 	return text + label + cmp.Or(list(builds), d.Build) + "."
 }
 
-// found lists the anomalies of the findings. A run counts only for the one that decided its outcome.
+// found lists the anomalies, the most frequent first. A run can have several.
 func (d *Document) found() string {
-	var titles []string
-	runs := map[string]int{}
-	for _, f := range d.Findings {
-		if !f.IsViolation() {
-			continue
-		}
-		if _, seen := runs[f.Title()]; !seen {
-			titles = append(titles, f.Title())
-		}
-		runs[f.Title()] += f.Failed
+	runs := d.total.Anomalies
+	titles := slices.SortedFunc(maps.Keys(runs), func(a, b string) int { return cmp.Or(cmp.Compare(runs[b], runs[a]), cmp.Compare(a, b)) })
+	titles, omitted := limit(titles, maxGuarantees)
+	for i, title := range titles {
+		titles[i] = shorten(title) + " in " + d.Count(int(runs[title]))
+	}
+	if omitted > 0 {
+		titles = append(titles, number(omitted)+" more")
 	}
 	if len(titles) == 0 {
 		return ""
 	}
-	titles, omitted := limit(titles, maxListed)
-	for i, title := range titles {
-		titles[i] = title + " in " + d.Count(runs[title])
-	}
-	if omitted > 0 || d.OmittedFindings > 0 {
-		titles = append(titles, "and more")
-	}
-	return strings.Join(titles, "; ") + ". A run with several anomalies counts for the first that was reported."
+	return strings.Join(titles, "; ") + "."
 }
 
 // idleFailures returns the failures that occurred, but never met the work of the clients.
