@@ -184,23 +184,29 @@ func (d *Document) injected() string {
 // withState lists the guarantees whose worst run had the given state.
 func (d *Document) withState(state guarantee.State) string {
 	var parts []string
+	var note string
 	for _, row := range d.Matrix {
 		if row.All.state() != state {
 			continue
 		}
 		runs := d.Count(row.All.Runs())
+		only := ", only in the "
 		if state != guarantee.Held {
 			runs = number(cmp.Or(row.All.Violated, row.All.Undecided)) + " of " + runs
+			only = ", judged only in the "
+		}
+		if state != guarantee.Held && row.All.Runs() < d.Runs {
+			note = " A total counts only the " + d.Units() + " that say something about that guarantee."
 		}
 		if len(row.OnlyIn) > 0 && !d.Recorded {
-			runs += ", only in the " + plural(len(row.OnlyIn), "scenario") + " " + list(row.OnlyIn)
+			runs += only + plural(len(row.OnlyIn), "scenario") + " " + list(row.OnlyIn)
 		}
 		parts = append(parts, fmt.Sprintf("%s (%s)", guarantee.InSentence(row.Guarantee), runs))
 	}
 	if len(parts) == 0 {
 		return ""
 	}
-	return capitalize(listUpTo(parts, maxGuarantees)) + "."
+	return capitalize(listUpTo(parts, maxGuarantees)) + "." + note
 }
 
 func (d *Document) permitted() string {
