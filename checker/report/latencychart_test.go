@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/checker"
 	"simulacrum/checker/history"
 )
 
@@ -33,5 +34,13 @@ func TestLatencyChart(t *testing.T) {
 	}
 	if r.History.Untimed = true; r.LatencyChart() != nil {
 		t.Error("a history without times has a chart")
+	}
+}
+
+func TestSketchOmitsFaultsAfterItsAnomaly(t *testing.T) {
+	r := &Report{Faults: []Fault{{Kind: "crash", Spells: []Spell{{Start: 1, End: 2, Effects: 1}, {Start: 8, End: 9, Effects: 1}}}}}
+	s := r.Sketch(&checker.Verdict{Anomalies: []checker.Anomaly{{Kind: checker.FailedAssertion, At: 5}}})
+	if len(s.Bars) != 1 || s.Bars[0].Start != 1 {
+		t.Errorf("the bars are %+v", s.Bars)
 	}
 }

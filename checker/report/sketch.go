@@ -75,7 +75,12 @@ func (r *Report) Sketch(v *checker.Verdict) *Sketch {
 		}
 	}
 	ops := r.operationBars(ids, v.WrongOps)
-	until := cmp.Or(v.Since, history.Never)
+	// Faults that began after the violation cannot have caused it.
+	var evident int64
+	if len(v.Anomalies) > 0 {
+		evident = v.Anomalies[0].At
+	}
+	until := cmp.Or(v.Since, evident, history.Never)
 	if len(ops) > 0 {
 		until = slices.MaxFunc(ops, func(a, b Bar) int { return cmp.Compare(a.End, b.End) }).End
 	}
