@@ -126,13 +126,16 @@ type claim struct {
 	// Listed is set unless the guarantee has only held as a part of a stronger model.
 	Listed bool `json:"listed,omitempty"`
 	// Lacking is set if some run has not tested the guarantee because it lacked what that needs.
+	// Idle is set if some run had that, but gave its checks nothing to judge.
 	Lacking bool `json:"lacking,omitempty"`
+	Idle    bool `json:"idle,omitempty"`
 }
 
 // claimOf returns what one run shows about a guarantee under each of its failures.
 func claimOf(j guarantee.Judgment, name Run, had checker.Circumstances, exposures []run.Exposure) claim {
 	if j.State == guarantee.Untested {
-		return claim{Lacking: guarantee.Named(j.Name).Needs.IsLacking(had)}
+		lacking := guarantee.Named(j.Name).Needs.IsLacking(had)
+		return claim{Lacking: lacking, Idle: !lacking}
 	}
 	c := claim{Checks: j.Checks, All: cellOf(j.State, 1), Listed: !j.Implied}
 	c.All.Example = name
@@ -162,7 +165,8 @@ func (c claim) plus(other claim) claim {
 	c.Checks = union(c.Checks, other.Checks)
 	c.All = c.All.plus(other.All)
 	c.Under.merge(other.Under)
-	c.Listed, c.Lacking = c.Listed || other.Listed, c.Lacking || other.Lacking
+	c.Listed = c.Listed || other.Listed
+	c.Lacking, c.Idle = c.Lacking || other.Lacking, c.Idle || other.Idle
 	return c
 }
 

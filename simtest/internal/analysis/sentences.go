@@ -248,20 +248,23 @@ func (d *Document) untested() string {
 
 // untestedGuarantees returns a sentence for each reason why no run has tested some guarantees.
 func (d *Document) untestedGuarantees() (sentences []string) {
-	byNeed := map[guarantee.Need][]string{}
+	var reasons []string
+	names := map[string][]string{}
 	for _, name := range d.Untested() {
-		need := guarantee.NeedsNothing
-		if d.total.Claims[name].Lacking {
-			need = guarantee.Named(name).Needs
+		c, why := d.total.Claims[name], "for lack of "+guarantee.Named(name).Needs.String()
+		switch {
+		case !c.Lacking:
+			why = "whose checks had nothing to judge"
+		case c.Idle:
+			why += ", or else of anything to judge"
 		}
-		byNeed[need] = append(byNeed[need], guarantee.InSentence(name))
+		if names[why] == nil {
+			reasons = append(reasons, why)
+		}
+		names[why] = append(names[why], guarantee.InSentence(name))
 	}
-	for _, need := range slices.Backward(slices.Sorted(maps.Keys(byNeed))) {
-		why := ", for lack of " + need.String() + "."
-		if need == guarantee.NeedsNothing {
-			why = ", whose checks had nothing to judge."
-		}
-		sentences = append(sentences, capitalize(list(byNeed[need]))+why)
+	for _, why := range reasons {
+		sentences = append(sentences, capitalize(list(names[why]))+", "+why+".")
 	}
 	return sentences
 }

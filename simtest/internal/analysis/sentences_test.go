@@ -126,3 +126,12 @@ func TestTitleHasTheVersionOrElseTheCommit(t *testing.T) {
 	s.Design.Version = "2"
 	expectParts(t, d.Markdown(), "### Analysis of kv, version 2 (2026-03-01)", "from the commit abc")
 }
+
+func TestUntestedGuaranteeHasTheReasonOfAllItsRuns(t *testing.T) {
+	calm := &run.Result{Verdicts: []run.Verdict{{Check: "liveness", Verdict: run.WordOK, Unjudged: true}}}
+	faulted := *calm
+	faulted.Circumstances.Faulted = true
+	expectParts(t, summaryOf(documentOf(calm)), "Recovery, for lack of a fault.")
+	expectParts(t, summaryOf(documentOf(&faulted)), "Recovery, whose checks had nothing to judge.")
+	expectParts(t, summaryOf(documentOf(calm, &faulted)), "Recovery, for lack of a fault, or else of anything to judge.")
+}
