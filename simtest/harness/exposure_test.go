@@ -5,8 +5,11 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/nemesis"
+	"simulacrum/sim"
+	"simulacrum/simtest/measure"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )
@@ -51,7 +54,8 @@ func TestExposureNeedsAnEffectDuringTheWorkload(t *testing.T) {
 		return nemesis.Report{Fault: nemesis.Fault{Kind: kind, Who: [][]string{{"n1"}}}, Done: 1, Start: 11 * time.Second, Hits: []nemesis.Hit{hit}}
 	}
 	o := &Outcome{
-		Resolved: &spec.Resolved{Topology: twoRegions},
+		Resolved: &spec.Resolved{Topology: twoRegions, Healed: 18 * time.Second},
+		End:      sim.Time(20 * second),
 		History: &history.History{Ops: []history.Op{
 			{Client: "c1", Call: 10 * second, Return: 10*second + 1, Outcome: history.OK},
 			{Client: "c1", Call: 11 * second, Return: 13 * second, Outcome: history.Fail, Interactive: true},
@@ -61,8 +65,29 @@ func TestExposureNeedsAnEffectDuringTheWorkload(t *testing.T) {
 			fault(nemesis.SlowDisk, 1, 9, 1), fault(nemesis.Pause, 19, 20, 1), fault(nemesis.ClockDrift, 12, 15, 0), fault(nemesis.Partition, 12, 15, 1),
 		},
 	}
-	want := []run.Exposure{{Failure: run.Partition, InFlight: 1, Transactions: 1, Requests: 2, Answered: 1, Outage: 7 * second, Recovery: 3 * second}}
+	want := []run.Exposure{{Failure: run.Partition, InFlight: 1, Transactions: 1, Requests: 2, Answered: 1, Outage: 7 * second, Recovery: 3 * second, AtRisk: true}}
 	if got := o.exposures(); !slices.Equal(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+	o.Healed = 17 * time.Second
+	if o.exposures()[0].AtRisk {
+		t.Error("the partition counts, although no request succeeded between the first fault and the healing")
+	}
+}
+
+func TestSurvivalAndFailoverBelongToTheirFault(t *testing.T) {
+	const second = int64(time.Second)
+	crash := []measure.Period{{Name: "crash", From: 10 * time.Second, To: 20 * time.Second}}
+	for w, want := range map[checker.Window]bool{{From: 9 * second, To: 21 * second}: true, {From: 11 * second, To: 21 * second}: false, {From: 9 * second, To: 19 * second}: false} {
+		o := &Outcome{Verdicts: []checker.Verdict{{Check: "kept", Valid: checker.OK, Survivals: []checker.Window{w}}}}
+		if o.hasSurvival(crash) != want {
+			t.Errorf("a write with the survival %v counts: %t", w, !want)
+		}
+	}
+	for f, want := range map[checker.Failover]bool{{Kind: "crash", Start: 10 * second}: true, {Kind: "pause", Start: 10 * second}: false, {Kind: "crash", Start: 30 * second}: false} {
+		o := &Outcome{Verdicts: []checker.Verdict{{Failovers: []checker.Failover{f}}}}
+		if o.hasFailover(crash) != want {
+			t.Errorf("the failover %v counts: %t", f, !want)
+		}
 	}
 }

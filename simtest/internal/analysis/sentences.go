@@ -3,6 +3,7 @@ package analysis
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -22,6 +23,8 @@ func (d *Document) Summary() []statement {
 	all := []statement{
 		{"Tested", d.tested()},
 		{"Failures", d.injected()},
+		{"Parameters", d.parameters()},
+		{"Found", d.found()},
 		{"Violated", d.withState(guarantee.Violated)},
 		{"Undecided", d.withState(guarantee.Undecided)},
 		{"Held", cmp.Or(d.withState(guarantee.Held), "No guarantee was shown to hold.")},
@@ -47,12 +50,47 @@ func (d *Document) Headline() string {
 	return text
 }
 
+// Title names the system with its version, or else with its commit. The author may have chosen a name.
+func (d *Document) Title() string {
+	if d.Commentary.Subject != "" {
+		return "Analysis of " + shorten(d.Commentary.Subject)
+	}
+	var versions []string
+	for _, s := range d.Scenarios {
+		if s.Design != nil && s.Design.Version != "" {
+			versions = union(versions, []string{s.Design.Version})
+		}
+	}
+	title := "Analysis of " + d.Subject()
+	switch commits := d.commits(); {
+	case len(d.systems()) != 1:
+	case len(versions) == 1:
+		title += ", version " + versions[0]
+	case len(commits) == 1:
+		title += ", at commit " + commits[0]
+	}
+	return title
+}
+
+// commits returns those of the tested code, as far as they are known.
+func (d *Document) commits() (all []string) {
+	for _, s := range d.Scenarios {
+		if s.Commit != "" {
+			all = union(all, []string{s.Commit})
+		}
+	}
+	return all
+}
+
 // Subject names what was tested.
 func (d *Document) Subject() string {
 	if d.Recorded {
 		return "recorded histories"
 	}
-	var systems []string
+	return cmp.Or(list(d.systems()), "nothing")
+}
+
+func (d *Document) systems() (systems []string) {
 	for _, s := range d.Scenarios {
 		if s.Design != nil && s.Design.System != "" {
 			systems = union(systems, []string{s.Design.System})
@@ -60,7 +98,7 @@ func (d *Document) Subject() string {
 			systems = union(systems, []string{s.Name})
 		}
 	}
-	return cmp.Or(list(systems), "nothing")
+	return systems
 }
 
 func (d *Document) tested() string {
@@ -84,7 +122,43 @@ func (d *Document) tested() string {
 	for _, s := range d.Scenarios {
 		builds = union(builds, []string{cmp.Or(s.GuestBuild, d.Build)})
 	}
-	return text + " The build is " + cmp.Or(list(builds), d.Build) + "."
+	if commits := d.commits(); len(commits) > 0 {
+		text += " The tested code is from the " + plural(len(commits), "commit") + " " + list(commits) + "."
+	} else if d.Runs > 0 {
+		text += " No commit of the tested code is known."
+	}
+	label := " The build is "
+	if d.Live {
+		label = " The simulator's build is "
+	}
+	return text + label + cmp.Or(list(builds), d.Build) + "."
+}
+
+// found lists the anomalies, the most frequent first. A run can have several.
+func (d *Document) found() string {
+	runs := d.total.Anomalies
+	titles := slices.SortedFunc(maps.Keys(runs), func(a, b string) int { return cmp.Or(cmp.Compare(runs[b], runs[a]), cmp.Compare(a, b)) })
+	titles, omitted := limit(titles, maxGuarantees)
+	for i, title := range titles {
+		titles[i] = shorten(title) + " in " + d.Count(int(runs[title]))
+	}
+	if omitted > 0 {
+		titles = append(titles, number(omitted)+" more")
+	}
+	if len(titles) == 0 {
+		return ""
+	}
+	return strings.Join(titles, "; ") + "."
+}
+
+// idleFailures returns the failures that occurred, but never met the work of the clients.
+func (d *Document) idleFailures() (names []string) {
+	for _, kind := range d.Failures() {
+		if kind.Runs > 0 && kind.AtRisk == 0 {
+			names = append(names, string(kind.Name))
+		}
+	}
+	return names
 }
 
 // failureNames returns the columns of the matrix that some run had, or those that none had.
@@ -110,23 +184,29 @@ func (d *Document) injected() string {
 // withState lists the guarantees whose worst run had the given state.
 func (d *Document) withState(state guarantee.State) string {
 	var parts []string
+	var note string
 	for _, row := range d.Matrix {
 		if row.All.state() != state {
 			continue
 		}
 		runs := d.Count(row.All.Runs())
+		only := ", only in the "
 		if state != guarantee.Held {
 			runs = number(cmp.Or(row.All.Violated, row.All.Undecided)) + " of " + runs
+			only = ", judged only in the "
+		}
+		if state != guarantee.Held && row.All.Runs() < d.Runs {
+			note = " A total counts only the " + d.Units() + " that say something about that guarantee."
 		}
 		if len(row.OnlyIn) > 0 && !d.Recorded {
-			runs += ", only in the " + plural(len(row.OnlyIn), "scenario") + " " + list(row.OnlyIn)
+			runs += only + plural(len(row.OnlyIn), "scenario") + " " + list(row.OnlyIn)
 		}
 		parts = append(parts, fmt.Sprintf("%s (%s)", guarantee.InSentence(row.Guarantee), runs))
 	}
 	if len(parts) == 0 {
 		return ""
 	}
-	return capitalize(list(parts)) + "."
+	return capitalize(listUpTo(parts, maxGuarantees)) + "." + note
 }
 
 func (d *Document) permitted() string {
@@ -147,8 +227,12 @@ func (d *Document) untested() string {
 	if names := d.failureNames(false); len(names) > 0 {
 		sentences = append(sentences, capitalize(list(names))+".")
 	}
+	if names := d.idleFailures(); len(names) > 0 {
+		sentences = append(sentences, capitalize(list(names))+", which occurred while too few requests succeeded.")
+	}
+	sentences = append(sentences, d.untestedGuarantees()...)
 	if n := len(d.Gaps()); n > 0 {
-		sentences = append(sentences, "For "+counted(n, "guarantee")+", only some of the injected failures were tested, as the matrix shows.")
+		sentences = append(sentences, "For "+counted(n, "guarantee")+", not all of the injected failures were tested, as the matrix shows.")
 	}
 	if len(d.total.Models) == 0 {
 		sentences = append(sentences, "No consistency model was tested.")
@@ -162,12 +246,35 @@ func (d *Document) untested() string {
 	return strings.Join(sentences, " ")
 }
 
-// Gaps names the empty cells of the matrix, apart from the columns that are empty as a whole.
+// untestedGuarantees returns a sentence for each reason why no run has tested some guarantees.
+func (d *Document) untestedGuarantees() (sentences []string) {
+	var reasons []string
+	names := map[string][]string{}
+	for _, name := range d.Untested() {
+		c, why := d.total.Claims[name], "for lack of "+guarantee.Named(name).Needs.String()
+		switch {
+		case !c.Lacking:
+			why = "whose checks had nothing to judge"
+		case c.Idle:
+			why += ", or else of anything to judge"
+		}
+		if names[why] == nil {
+			reasons = append(reasons, why)
+		}
+		names[why] = append(names[why], guarantee.InSentence(name))
+	}
+	for _, why := range reasons {
+		sentences = append(sentences, capitalize(list(names[why]))+", "+why+".")
+	}
+	return sentences
+}
+
+// Gaps names the empty cells of the matrix, apart from the failures that no run has tested at all.
 func (d *Document) Gaps() (gaps []string) {
 	for _, row := range d.Matrix {
 		var missing []string
 		for _, entry := range row.Under {
-			if entry.Runs() == 0 && d.total.Impacts[entry.Failure].Runs > 0 {
+			if entry.Runs() == 0 && d.total.Impacts[entry.Failure].AtRisk > 0 {
 				missing = append(missing, string(entry.Failure))
 			}
 		}
@@ -192,8 +299,12 @@ func (d *Document) Limits() []string {
 	case d.Runs > 0:
 		limits = append(limits, fmt.Sprintf("%s did not pass. One violation can hide another, and a vacuous result counts for no guarantee.", d.Count(d.Runs-d.Passed)))
 	}
-	if names := d.failureNames(false); len(names) > 0 {
-		limits = append(limits, "Nothing is known about "+list(names)+".")
+	unknown := d.failureNames(false)
+	if d.Passed == d.Runs { // a violation counts under an idle failure too
+		unknown = append(unknown, d.idleFailures()...)
+	}
+	if len(unknown) > 0 {
+		limits = append(limits, "Nothing is known about "+list(unknown)+".")
 	}
 	if !d.Recorded && !d.Real && d.Runs > 0 {
 		mean := (d.Simulated / time.Duration(d.Runs)).Round(time.Second)
@@ -278,9 +389,14 @@ func number[N int | int64](n N) string {
 // maxListed is the length of a list within a sentence. All kinds of failures fit it.
 const maxListed = 12
 
+// maxGuarantees is the length of a list of guarantees. All built-in ones fit it.
+const maxGuarantees = 50
+
 // list joins words as a sentence does.
-func list(words []string) string {
-	words, omitted := limit(words, maxListed)
+func list(words []string) string { return listUpTo(words, maxListed) }
+
+func listUpTo(words []string, most int) string {
+	words, omitted := limit(words, most)
 	if omitted > 0 {
 		words = append(slices.Clip(words), number(omitted)+" more")
 	}
