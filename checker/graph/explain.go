@@ -189,7 +189,8 @@ func (a *analysis) explainWW(e hop, out *Edge, from, to string) {
 	}
 	out.Text = fmt.Sprintf("%s %s after the %s of %s", to, a.name(bestY), a.value(bestX), from)
 	if a.order.list != nil && w.pos[bestY] == noWrite {
-		out.Text += fmt.Sprintf(", which T%d read as %s without it", out.Via, show(a.order.list[k]))
+		// No read shows this write, so its place is inferred: the store may have lost it instead.
+		out.Text = fmt.Sprintf("%s %s, which must follow the %s of %s, since T%d read %s without it", to, a.name(bestY), a.value(bestX), from, out.Via, show(a.order.list[k]))
 	} else if out.Via >= 0 {
 		out.Text += fmt.Sprintf(", as T%d read: %s", out.Via, show(a.order.list[k]))
 	} else {

@@ -39,7 +39,7 @@ func Doc(name string) string {
 	case "G-nonadjacent":
 		doc = "a cycle with several anti-dependencies, none adjacent: snapshot isolation forbids it too"
 	case "G2-item":
-		doc = "a cycle with adjacent anti-dependencies: each transaction missed a write of the next (write skew)"
+		doc = "a cycle with adjacent anti-dependencies: two transactions in a row each missed a write of the next (write skew)"
 	case lostUpdate:
 		doc = "a transaction read a key and wrote it, overwriting an update that was committed in between"
 	case abortedRead:

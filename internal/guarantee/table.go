@@ -129,7 +129,7 @@ var table = []Guarantee{
 	{Name: "Monotonic atomic view", Held: "monotonic atomic view", model: "monotonic-atomic-view", Needs: NeedsConcurrency,
 		Meaning: "A transaction that has seen one write of another sees all of its writes."},
 	{Name: "Read committed", Held: "read committed", model: "read-committed", Needs: NeedsConcurrency,
-		Meaning: "No transaction reads or overwrites data that is not committed."},
+		Meaning: "No transaction reads or overwrites data that is not committed, and all agree on the order of each key's versions."},
 	{Name: "Linearizability", Held: "linearizable per key", model: "linearizable",
 		Meaning: "Each operation on a key appears to take effect at one instant between its request and its response."},
 	{Name: linearizableWrites, Held: "linearizable writes", isUnnamedModel: true, checks: []string{"register", "porcupine"},
@@ -272,7 +272,9 @@ func Method(check string) string {
 		return "searches for an order with Porcupine"
 	case "list-append", "rw-register", "snapshot-isolation", "monotonic-atomic-view":
 		return "looks for cycles of dependencies, as Elle does"
-	case "register", "programs", "witness", "transaction-witness":
+	case "register":
+		return "replays the operations in the order of their timestamps, or searches for an order if they have none"
+	case "programs", "witness", "transaction-witness":
 		return "replays the operations in the order of their timestamps"
 	}
 	return ""

@@ -77,6 +77,7 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 	for _, f := range o.StartedFaults() {
 		count := run.FaultCount{Kind: f.Fault.Kind.String(), Fault: f.Fault.Unmarked().String(), Effects: f.Count, Unit: "effects", Nothing: f.Nothing}
 		if f.Done > 0 {
+			count.Start = int64(f.Start)
 			count.Lasted, count.Cut = int64(f.End-f.Start), f.Cut(o.Topology, o.Healed)
 		}
 		if f.Count == 1 {

@@ -143,6 +143,8 @@ type FaultCount struct {
 	Effects int64  `json:"effects"`
 	Unit    string `json:"unit,omitempty"`    // of the effects, such as "messages dropped"
 	Nothing string `json:"nothing,omitempty"` // why there were none
+	// Start is when it first began, or 0 if that is not known.
+	Start int64 `json:"start_ns,omitempty"`
 	// Lasted is the time from its first start to its last end.
 	Lasted int64 `json:"lasted_ns,omitempty"`
 	// Cut describes how the end of the fault window shortened it; "": it did not.

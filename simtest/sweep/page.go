@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/sim/env"
 	"simulacrum/simtest/internal/analysis"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
@@ -179,6 +180,12 @@ func unreachedSections(catalog []run.Section, sum *summary) []analysis.Unreached
 		sections = append(sections, analysis.Unreached{Title: c.Title, Total: len(c.Entries), Names: unusedIn(c, sum.Unreached).labels()})
 		for _, e := range c.Entries {
 			covered[e.Name] = true
+		}
+	}
+	// The probe of a message fires when a fault intercepts it, and not when the code sends it.
+	for i, name := range rest.Names {
+		if strings.HasPrefix(name, env.MessagePrefix) {
+			rest.Names[i] = name + " (held or dropped by a fault)"
 		}
 	}
 	rest.Total -= len(covered)

@@ -32,6 +32,10 @@ func TestUnusedRules(t *testing.T) {
 	if got, want := fmt.Sprint(unreachedSections(catalog, sum)), "[{probes 1 [c]} {rules 3 [First rule Third rule]}]"; got != want {
 		t.Errorf("page: got %s, want %s", got, want)
 	}
+	unheld := &summary{Probes: 1, Unreached: []string{"message: vote"}}
+	if got, want := fmt.Sprint(unreachedSections(nil, unheld)), "[{probes 1 [message: vote (held or dropped by a fault)]}]"; got != want {
+		t.Errorf("page: got %s, want %s", got, want)
+	}
 	if got, want := fmt.Sprint(unusedSections(catalog, sum.Unreached)), "[{rules 3 [{a First rule false} {a Third rule false}]}]"; got != want {
 		t.Errorf("JSON: got %s, want %s", got, want)
 	}

@@ -14,7 +14,7 @@ import (
 type failureGroup struct {
 	Runs     int     `json:"runs"`
 	Smallest example `json:"smallest"`
-	// CommonFaults are the kinds of faults that had an effect in each of the runs.
+	// CommonFaults are the kinds of faults that may have caused the failure in each of the runs.
 	CommonFaults []string `json:"common_faults,omitempty"`
 }
 
@@ -35,7 +35,7 @@ func (g failureGroup) plus(other failureGroup) failureGroup {
 type example struct {
 	Seed   uint64 `json:"seed"`
 	Exit   int    `json:"exit"`
-	Faults int    `json:"faults"` // that had an effect
+	Faults int    `json:"faults"` // that may have caused the failure
 	Events uint64 `json:"events"`
 	Reason string `json:"reason"`
 	// Anomaly is the title of the one that accounts for Exit, or "".
@@ -60,12 +60,9 @@ func groupOf(r *run.Result) (signature string, g failureGroup) {
 	if runes := []rune(e.Reason); len(runes) > maxReasonRunes {
 		e.Reason = string(runes[:maxReasonRunes]) + "…"
 	}
-	for _, f := range r.Faults {
-		if f.Effects > 0 {
-			e.Faults++
-		}
-	}
-	return signatureOf(r), failureGroup{Runs: 1, Smallest: e, CommonFaults: analysis.EffectiveKinds(r)}
+	suspects := analysis.SuspectFaults(r)
+	e.Faults = len(suspects)
+	return signatureOf(r), failureGroup{Runs: 1, Smallest: e, CommonFaults: analysis.EffectiveKinds(suspects)}
 }
 
 // signatureOf returns what the runs that fail in the same way as r have in common. A check can have one

@@ -202,6 +202,9 @@ func (c *Counts) duplicates(baseline *txnlog.Log) (all []Duplicate) {
 			first = "committed"
 		}
 		timeline := describeCommit(d.First, first) + describeCommit(d.Second, "committed again")
+		if d.Ambiguous {
+			timeline += "the program also repeats this transaction without faults, so the retry may be a later commit\n"
+		}
 		all = append(all, Duplicate{Name: d.First.Name, Harmful: d.Harmful, Doubt: d.Doubt, found: &d, Effect: effect, Timeline: timeline})
 	}
 	return all

@@ -39,6 +39,9 @@ type Duplicate struct {
 	Harmful bool
 	// Doubt is set if the data may be wrong, and says why a correct program can do the same.
 	Doubt string
+	// Ambiguous is set if the program also repeats this transaction without faults, so that Second
+	// may be one of those commits, and a later one the retry.
+	Ambiguous bool
 
 	extended bool // the second commit has further statements
 }
@@ -137,6 +140,7 @@ func (l *Log) Duplicates(baseline *Log) (all []Duplicate) {
 func (l *Log) judge(s *suspect, baseline Steps) (d Duplicate, found bool) {
 	d = *s.repeat
 	d.Surplus = l.surplusOf(&d, baseline)
+	d.Ambiguous = baseline.count(func(other Step) bool { return other.exact == s.exact }) > 1
 	switch {
 	case d.Surplus <= 0 && d.Acknowledged:
 		return d, false
@@ -158,7 +162,7 @@ func (l *Log) judge(s *suspect, baseline Steps) (d Duplicate, found bool) {
 		d.Doubt = "its rows could not be compared on this server"
 	case d.Acknowledged && d.Effect == RepeatedChange:
 		d.Doubt = "it may count the attempts"
-	case d.Acknowledged && baseline.count(func(other Step) bool { return other.exact == s.exact }) > 1:
+	case d.Acknowledged && d.Ambiguous:
 		d.Doubt = "it may be a periodic write"
 	default:
 		d.Harmful = true

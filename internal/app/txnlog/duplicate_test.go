@@ -144,6 +144,17 @@ func TestWhichCommitIsARetry(t *testing.T) {
 	}
 }
 
+func TestARetryAmongEqualCommitsIsAmbiguous(t *testing.T) {
+	const pay = insert1 + " => "
+	lost, second, third := "!"+pay+"t1 + 5", pay+"t2 + 5", pay+"t3 + 5"
+	if all := logOf(lost, second).Duplicates(logOf(pay)); len(all) != 1 || all[0].Ambiguous {
+		t.Errorf("the only equal commit: got %+v", all)
+	}
+	if all := logOf(lost, second, third).Duplicates(logOf(pay, pay)); len(all) != 1 || !all[0].Ambiguous {
+		t.Errorf("one of two equal commits: got %+v", all)
+	}
+}
+
 func TestNeedsRows(t *testing.T) {
 	l := logOf("UPDATE u SET n = 1", "!"+insert1)
 	for sql, want := range map[string]bool{"DELETE FROM t": true, "DELETE FROM other": false, "UPDATE u SET n = 1": true, "UPDATE u SET n = 2": false} {

@@ -137,8 +137,11 @@ func TestDistribution(t *testing.T) {
 	for _, seconds := range []int64{0, 1, 2, 4, 20} {
 		d = d.plus(distributionOf(seconds, secondsLimits))
 	}
-	if d != (distribution{1, 1, 2, 0, 0, 1}) || secondsLabels[d.median()] != "2–5" {
-		t.Errorf("got %v with the median %d", d, d.median())
+	if d != (distribution{1, 1, 2, 0, 0, 1}) || d.describeMedian(secondsLabels) != "median 2–5" {
+		t.Errorf("got %v with the %s", d, d.describeMedian(secondsLabels))
+	}
+	if got, want := (distribution{2, 0, 1, 1}).describeMedian(secondsLabels), "median between <1 and 2–5"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

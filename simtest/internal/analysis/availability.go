@@ -42,12 +42,21 @@ func (d distribution) runs() (sum int) {
 	return sum
 }
 
-// median returns the bucket of the median run.
-func (d distribution) median() (bucket int) {
-	for below := d[0]; 2*below < d.runs(); below += d[bucket] {
+// bucketOf returns the bucket of the run with a rank, which counts from 1.
+func (d distribution) bucketOf(rank int) (bucket int) {
+	for below := d[0]; below < rank && bucket < buckets-1; below += d[bucket] {
 		bucket++
 	}
 	return bucket
+}
+
+// describeMedian names the bucket of the median, or both if the two middle runs are in different ones.
+func (d distribution) describeMedian(labels [buckets]string) string {
+	lower, upper := d.bucketOf((d.runs()+1)/2), d.bucketOf(d.runs()/2+1)
+	if lower == upper || d.runs() == 0 {
+		return "median " + labels[lower]
+	}
+	return "median between " + labels[lower] + " and " + labels[upper]
 }
 
 // impact is what clients saw of one kind of failure.
@@ -121,7 +130,7 @@ type histogramBar struct {
 
 func histogramOf(title string, d distribution, labels [buckets]string, unit string) histogram {
 	const width, baseline, tallest = 48, 52, 38 // in the units of the picture
-	h := histogram{Title: title, Note: fmt.Sprintf("median %s %s", labels[d.median()], unit)}
+	h := histogram{Title: title, Note: d.describeMedian(labels) + " " + unit}
 	most := max(slices.Max(d[:]), 1)
 	for i, runs := range d {
 		height := (tallest*runs + most - 1) / most // rounded up, so that a single run is visible

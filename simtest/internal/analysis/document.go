@@ -93,7 +93,7 @@ type Finding struct {
 	// Runs counts all runs of the Scenarios that had this failure.
 	Failed, Runs int
 	Scenarios    []string
-	// CommonFaults are the kinds of faults that had an effect in each of the failed runs.
+	// CommonFaults are the kinds of faults that may have caused the failure in each of the failed runs.
 	CommonFaults []string
 
 	// Smallest is the failed run with the fewest faults.
@@ -108,14 +108,14 @@ type Finding struct {
 
 // Example is the part of a failed run's result that a finding shows.
 type Example struct {
-	// Meaning explains the finding's anomaly, and At is when that became evident, or 0.
+	// Meaning explains the finding's anomaly, and At is when the first anomaly of its check became evident, or 0.
 	Meaning string `json:"meaning,omitempty"`
 	At      int64  `json:"at_ns,omitempty"`
 	// Anomalies has the titles of all anomalies of the run, and Violated the guarantees that they refute.
 	Anomalies   []string             `json:"anomalies,omitempty"`
 	Violated    []string             `json:"violated,omitempty"`
 	Explanation string               `json:"explanation,omitempty"`
-	Faults      []string             `json:"faults,omitempty"` // the first of those with an effect
+	Faults      []string             `json:"faults,omitempty"` // the first of those that may have caused it
 	Sketch      *report.Sketch       `json:"sketch,omitempty"`
 	Chart       *report.LatencyChart `json:"latency_chart,omitempty"`
 }

@@ -242,7 +242,7 @@ func (e *Evidence) Add(r *run.Result) {
 	for _, x := range exposures {
 		e.Impacts.add(x.Failure, impactOf(x))
 	}
-	for _, kind := range EffectiveKinds(r) {
+	for _, kind := range EffectiveKinds(r.Faults) {
 		e.FaultRuns.add(kind, 1)
 	}
 	e.addSensitivity(verdicts)
@@ -306,9 +306,9 @@ func (e *Evidence) addSensitivity(verdicts []checker.Verdict) {
 	}
 }
 
-// EffectiveKinds returns the kinds of the faults that had an effect in a run, sorted.
-func EffectiveKinds(r *run.Result) (kinds []string) {
-	for _, f := range r.Faults {
+// EffectiveKinds returns the kinds of the faults that had an effect, sorted.
+func EffectiveKinds(faults []run.FaultCount) (kinds []string) {
+	for _, f := range faults {
 		if f.Effects > 0 {
 			kinds = append(kinds, f.Kind)
 		}

@@ -33,18 +33,41 @@ func ExampleOf(r *run.Result) *Example {
 	account := guarantee.Judge(r.JudgedVerdicts(), r.Circumstances)
 	e := &Example{Anomalies: account.Titles(), Violated: account.With(guarantee.Violated), Sketch: r.Sketch, Chart: r.Chart}
 	if v := decidingViolation(r); v != nil {
-		e.Meaning, e.At = guarantee.FirstAnomaly(v).Meaning, guarantee.AnomaliesOf(v)[0].At
+		e.Meaning, e.At = guarantee.FirstAnomaly(v).Meaning, firstEvidence(v)
 	}
 	deciding := slices.IndexFunc(r.Verdicts, func(v run.Verdict) bool { return v.Exit() == r.Exit })
 	if deciding >= 0 && len(r.Verdicts[deciding].Details) > 0 {
 		e.Explanation = shorten(r.Verdicts[deciding].Details[0])
 	}
-	for _, f := range r.Faults {
-		if f.Effects > 0 && len(e.Faults) < maxPlanLines {
-			e.Faults = append(e.Faults, shorten(f.Fault))
-		}
+	suspects, _ := limit(SuspectFaults(r), maxPlanLines)
+	for _, f := range suspects {
+		e.Faults = append(e.Faults, shorten(f.Fault))
 	}
 	return e
+}
+
+// firstEvidence returns when the earliest anomaly of a violation became evident, or 0. That is the
+// one that its sketch shows, even if a graver one gives the title.
+func firstEvidence(v *checker.Verdict) (at int64) {
+	for _, a := range guarantee.AnomaliesOf(v) {
+		if a.At > 0 && (at == 0 || a.At < at) {
+			at = a.At
+		}
+	}
+	return at
+}
+
+// SuspectFaults returns the faults that may have caused a run's failure: those that had an effect,
+// and did not begin after its anomaly was evident. The time of a liveness violation is the start
+// of a wait, which a later fault can prolong, so it rules out no fault.
+func SuspectFaults(r *run.Result) []run.FaultCount {
+	var evident int64
+	if v := decidingViolation(r); v != nil && r.Exit == run.ExitSafety && len(v.Anomalies) > 0 {
+		evident = v.Anomalies[0].At
+	}
+	return slices.DeleteFunc(slices.Clone(r.Faults), func(f run.FaultCount) bool {
+		return f.Effects == 0 || evident > 0 && f.Start > evident
+	})
 }
 
 // IsViolation reports whether the finding is about the system, and not about the test.
@@ -87,6 +110,23 @@ func (f Finding) Class() string {
 // Rate returns the share of runs that failed.
 func (f Finding) Rate() string { return fmt.Sprintf("%.3g %%", float64(100*f.Failed)/float64(f.Runs)) }
 
+// Elsewhere returns how many runs had the anomaly of a finding, but belong to another finding.
+func (d *Document) Elsewhere(f Finding) int {
+	if !f.IsViolation() {
+		return 0
+	}
+	return max(int(d.total.Anomalies[f.Anomaly])-f.Failed, 0)
+}
+
+// Share describes how many runs a finding has, so that nobody takes them for all with its anomaly.
+func (d *Document) Share(f Finding) string {
+	share := number(f.Failed) + " of " + number(f.Runs)
+	if n := d.Elsewhere(f); n > 0 {
+		share += ", and " + number(n) + " more under other findings"
+	}
+	return share
+}
+
 // CleanRuns returns how many passing runs show that the failure has become rarer.
 func (f Finding) CleanRuns() int { return fisher.PassesNeeded(f.Failed, f.Runs) }
 
@@ -95,7 +135,7 @@ func (f Finding) CleanRuns() int { return fisher.PassesNeeded(f.Failed, f.Runs) 
 func (d *Document) Needs(f Finding) string {
 	switch {
 	case f.Faults == 0:
-		return "It needs no injected fault: none had an effect in the example."
+		return "It needs no injected fault: none had an effect before the example failed."
 	case f.Shrunk:
 		return "Shrinking has removed every fault that it could. The example needs those that remain."
 	case len(f.CommonFaults) == 0:

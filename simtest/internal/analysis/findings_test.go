@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"simulacrum/checker"
 	"simulacrum/simtest/run"
 )
 
@@ -16,7 +17,7 @@ func TestExampleHasWhatWasViolatedAndTheFaultsWithAnEffect(t *testing.T) {
 	if !slices.Equal(e.Violated, []string{"No duplicate commits"}) || !slices.Equal(e.Faults, []string{"crash n2"}) || e.Explanation != "" {
 		t.Errorf("the example is %+v", e)
 	}
-	if got := EffectiveKinds(r); !slices.Equal(got, []string{"crash"}) {
+	if got := EffectiveKinds(r.Faults); !slices.Equal(got, []string{"crash"}) {
 		t.Errorf("the kinds with an effect are %q", got)
 	}
 	r.Verdicts[1].Details = []string{"first", "second"}
@@ -56,5 +57,50 @@ func TestNeededFaultsAreOnlyAHintWithoutShrinking(t *testing.T) {
 		"had pause (also in 1 of the 8 others) and crash (also in 7 of the 8 others)": {Faults: 2, CommonFaults: common, Scenarios: failing, Failed: 2, Runs: 10},
 	} {
 		expectParts(t, d.Needs(f), want)
+	}
+}
+
+// failedAt returns a run with a crash at time 10 and a pause at time 30, and with these anomalies.
+func failedAt(liveness bool, anomalies ...checker.Anomaly) *run.Result {
+	r := runOf(1, run.WordOK)
+	r.Verdicts = append(r.Verdicts, run.Verdict{Check: "register", Verdict: run.WordViolation, Liveness: liveness, Anomalies: anomalies})
+	r.Faults = []run.FaultCount{{Kind: "crash", Fault: "crash n2", Effects: 1, Start: 10}, {Kind: "pause", Fault: "pause n1", Effects: 1, Start: 30}}
+	r.Judge()
+	return r
+}
+
+func TestAFaultAfterTheAnomalyIsNoSuspect(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		liveness bool
+		at       int64
+		want     []string
+	}{
+		{"before both", false, 5, nil},
+		{"between them", false, 20, []string{"crash"}},
+		{"at an unknown time", false, 0, []string{"crash", "pause"}},
+		{"a wait that began before both", true, 5, []string{"crash", "pause"}},
+	} {
+		r := failedAt(c.liveness, checker.Anomaly{Kind: checker.StaleRead, At: c.at})
+		if got := EffectiveKinds(SuspectFaults(r)); !slices.Equal(got, c.want) || len(ExampleOf(r).Faults) != len(c.want) {
+			t.Errorf("%s: got the kinds %q and the faults %q, want %q", c.name, got, ExampleOf(r).Faults, c.want)
+		}
+	}
+}
+
+func TestTheChartMarksTheAnomalyThatIsDrawn(t *testing.T) {
+	r := failedAt(false, checker.Anomaly{Kind: checker.LostWrite, At: 40}, checker.Anomaly{Kind: checker.StaleRead, At: 20})
+	if got := ExampleOf(r).At; got != 20 {
+		t.Errorf("the mark is at %d, want 20", got)
+	}
+}
+
+func TestARateMentionsTheRunsUnderOtherFindings(t *testing.T) {
+	lost, stale := checker.Anomaly{Kind: checker.LostWrite}, checker.Anomaly{Kind: checker.StaleRead}
+	d := documentOf(failedAt(false, lost, stale), failedAt(false, stale))
+	for anomaly, want := range map[string]string{"Lost write": "1 of 2", "Stale read": "1 of 2, and 1 more under other findings"} {
+		if got := d.Share(Finding{Exit: run.ExitSafety, Anomaly: anomaly, Failed: 1, Runs: 2}); got != want {
+			t.Errorf("%s: got %q, want %q", anomaly, got, want)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -116,15 +117,28 @@ func (c Cell) Class() string { return c.state().String() }
 
 // Text returns the content of the cell. It has a symbol, so that it does not depend on color.
 func (c Cell) Text() string {
+	runs := number(c.Runs())
+	if part := c.Part(); part > 0 {
+		runs = number(part) + " of " + runs
+	}
 	switch c.state() {
 	case guarantee.Violated:
-		return fmt.Sprintf("✕ %s of %s", number(c.Violated), number(c.Runs()))
+		return "✕ " + runs
 	case guarantee.Undecided:
-		return fmt.Sprintf("? %s of %s", number(c.Undecided), number(c.Runs()))
+		return "? " + runs
 	case guarantee.Held:
-		return "✓ " + number(c.Held)
+		return "✓ " + runs
 	}
 	return "untested"
+}
+
+// Part returns the number of runs in the worst state, or 0 if all are in that state. "4 of 4" would
+// read as a rate, although some guarantees get a verdict only in the runs that violate them.
+func (c Cell) Part() int {
+	if worst := cmp.Or(c.Violated, c.Undecided); worst < c.Runs() {
+		return worst
+	}
+	return 0
 }
 
 // linkedRuns returns the runs that the matrix and the permitted anomalies link to, each once.

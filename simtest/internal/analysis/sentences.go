@@ -191,8 +191,10 @@ func (d *Document) withState(state guarantee.State) string {
 		}
 		runs := d.Count(row.All.Runs())
 		only := ", only in the "
+		if part := row.All.Part(); part > 0 {
+			runs = number(part) + " of " + runs
+		}
 		if state != guarantee.Held {
-			runs = number(cmp.Or(row.All.Violated, row.All.Undecided)) + " of " + runs
 			only = ", judged only in the "
 		}
 		if state != guarantee.Held && row.All.Runs() < d.Runs {
@@ -309,7 +311,7 @@ func (d *Document) Limits() []string {
 	if !d.Recorded && !d.Real && d.Runs > 0 {
 		mean := (d.Simulated / time.Duration(d.Runs)).Round(time.Second)
 		limits = append(limits,
-			fmt.Sprintf("A run lasted %v of simulated time on average. Bugs that need much more time or data are out of its reach.", mean),
+			fmt.Sprintf("A run lasted %v of simulated time on average, including its start and its idle time. Bugs that need much more time or data are out of its reach.", mean),
 			"Networks, clocks and disks were models. Real hardware can fail in other ways, and the times here are not its performance.")
 	}
 	return limits
