@@ -118,7 +118,7 @@ func (d *Document) Elsewhere(f Finding) int {
 	return max(int(d.total.Anomalies[f.Anomaly])-f.Failed, 0)
 }
 
-// Share describes how many runs a finding has, so that nobody takes them for all with its anomaly.
+// Share describes how many runs a finding has, and how many others had its anomaly.
 func (d *Document) Share(f Finding) string {
 	share := number(f.Failed) + " of " + number(f.Runs)
 	if n := d.Elsewhere(f); n > 0 {
