@@ -49,7 +49,7 @@ func (m *diskMonitor) init(s *Store) {
 // inDoubt implements replica.Health.InDoubt.
 func (m *diskMonitor) inDoubt() bool {
 	cfg := &m.s.cfg
-	return cfg.Engine.LogTimes().Pending >= StallTimeout/4 || cfg.Deaf != nil && cfg.Deaf()
+	return cfg.Engine.LogTimes().Pending >= StallTimeout/4 || cfg.Receiver != nil && cfg.Receiver.Deaf()
 }
 
 func (m *diskMonitor) tick() {
