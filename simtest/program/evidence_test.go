@@ -67,7 +67,7 @@ func TestExcusesAndGaps(t *testing.T) {
 		{"upgrade", clientless(upgrades, "at T+1s upgrade n1 for 100ms"), run.ExitOK, "carried out 3 of"},
 		{"early hints", failingFile(hints), run.ExitOK, ""},
 		{"no-effect for a class", forgetful("^4"), run.ExitSafety, ""},
-		{"no-effect for 404", forgetful("^404"), run.ExitOK, "a lost key"},
+		{"no-effect for 404", forgetful("^404"), run.ExitLiveness, "a lost key"},
 		{"shared message", clientless(muted), run.ExitUnknown, "a false Sometimes"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -43,7 +43,7 @@ func mappedStore(flags *flag.FlagSet, args []string) {
 	}
 	var one sync.Mutex
 	serve(func(_, path, body string) (int, string) {
-		slot := memory[size-512*(1+int(path[2]-'0')):]
+		slot := memory[size-128*(1+must(strconv.Atoi(path[2:]))):]
 		one.Lock()
 		defer one.Unlock()
 		if n, err := strconv.ParseUint(body, 10, 64); err == nil {
