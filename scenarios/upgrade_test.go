@@ -9,8 +9,10 @@ import (
 	"simulacrum/checker"
 	"simulacrum/cluster"
 	"simulacrum/db/server"
+	"simulacrum/internal/availability"
 	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
+	"simulacrum/sim/space"
 	runs "simulacrum/simtest/run"
 )
 
@@ -110,5 +112,27 @@ func TestUpgradeDrawsEveryStep(t *testing.T) {
 	}
 	if len(seen) != 7 {
 		t.Errorf("only these were drawn: %v", seen)
+	}
+}
+
+// The steps of the scenario "upgrade" follow each other too closely for their failovers to be judged.
+func TestRollingUpgradeJudgesItsSteps(t *testing.T) {
+	soak.Slow(t)
+	s, err := Load("rolling-upgrade")
+	if err != nil {
+		t.Fatal(err)
+	}
+	resolved, err := s.Resolve(1, server.Knobs(), server.Probes())
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := Run(resolved, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	spaces := r.outcome.Spaces
+	i := slices.IndexFunc(spaces, func(c space.Counts) bool { return c.Name == availability.SpaceName })
+	if i < 0 || spaces[i].Visits["upgrade"] == 0 || spaces[i].Visits["finalize"] == 0 || checker.Worst(r.Verdicts...) != checker.OK {
+		t.Errorf("got the spaces %v and the verdicts %v, want a pass with judged upgrades and a judged finalization", spaces, r.Verdicts)
 	}
 }
