@@ -82,7 +82,7 @@ func (n *Node) Call(t env.Task, to string, k *Kind, m env.Message, timeout time.
 	var c *conn
 	if to != n.name {
 		var err error
-		if c, err = n.peer(to).links[k.classOf(m)].get(); err != nil {
+		if c, err = n.peer(to).connFor(k, m); err != nil {
 			return nil, &Error{Peer: to, Cause: err}
 		}
 	}

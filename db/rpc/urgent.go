@@ -13,10 +13,15 @@ func (n *Node) SendUrgent(to string, k *Kind, m env.Message) { n.sendOneway(to, 
 
 func (k *Kind) isUrgent(m env.Message) bool { return k.Urgent != nil && k.Urgent(m) }
 
-// classOf returns the class of the connection that carries a request.
-func (k *Kind) classOf(m env.Message) Class {
-	if k.isUrgent(m) {
-		return System
+// connFor returns the connection that carries a request. An urgent request also keeps the usual
+// connection of its kind open, so that the first ordinary request to this peer need not dial.
+func (p *peer) connFor(k *Kind, m env.Message) (*conn, error) {
+	usual := p.links[k.Class]
+	if !k.isUrgent(m) {
+		return usual.get()
 	}
-	return k.Class
+	if c, err := usual.get(); err == nil { // a failure does not concern this request
+		c.usedAt = usual.wantedAt
+	}
+	return p.links[System].get()
 }
