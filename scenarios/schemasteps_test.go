@@ -11,6 +11,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/db/server"
 	"simulacrum/internal/soak"
+	"simulacrum/sim/space"
 )
 
 func TestWritesMeetEveryStepOfABackfill(t *testing.T) {
@@ -20,21 +21,27 @@ func TestWritesMeetEveryStepOfABackfill(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := s.Resolve(1, server.Knobs(), server.Probes())
-	if err != nil {
-		t.Fatal(err)
-	}
-	res, err := Run(r, Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, v := range res.Verdicts {
-		if v.Valid != checker.OK || v.Check == "invariants" && !strings.Contains(v.Summary, "no second replica to compare") {
-			t.Error(v)
+	// A run draws only some kinds of trials, so it may leave one space empty.
+	var spaces []space.Counts
+	isEmpty := func(c space.Counts) bool { return len(c.Visits) == 0 }
+	for seed := uint64(1); seed == 1 || seed <= 3 && slices.ContainsFunc(spaces, isEmpty); seed++ {
+		r, err := s.Resolve(seed, server.Knobs(), server.Probes())
+		if err != nil {
+			t.Fatal(err)
 		}
+		res, err := Run(r, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, v := range res.Verdicts {
+			if v.Valid != checker.OK || v.Check == "invariants" && !strings.Contains(v.Summary, "no second replica to compare") {
+				t.Error(v)
+			}
+		}
+		spaces = space.Merge(spaces, res.outcome.Spaces)
 	}
 	var cells []string
-	for _, counts := range res.outcome.Spaces {
+	for _, counts := range spaces {
 		cells = slices.AppendSeq(cells, maps.Keys(counts.Visits))
 		if report := counts.Report(); report.Filled == 0 || len(report.Contradicted) > 0 {
 			t.Errorf("%s: %d cells are filled, and these impossible ones: %q", report.Name, report.Filled, report.Contradicted)

@@ -31,7 +31,7 @@ func TestUnrelatedSchemaChanges(t *testing.T) {
 			a, b, c := connectReadCommitted(t)
 			c.run("CREATE TABLE w (k int)", "")
 			// New tables soon get new leases, which would delay a change or restart a young transaction.
-			c.sleep(10 * time.Second)
+			c.sleep(20 * time.Second)
 			c.run("SELECT (SELECT count(*) FROM t), (SELECT count(*) FROM u), (SELECT count(*) FROM w)", "1 1 0")
 			c.awaitLease()
 			c.run("BEGIN ISOLATION LEVEL "+level+"; INSERT INTO w VALUES (1)", "")
