@@ -2,11 +2,11 @@ package checker
 
 import "slices"
 
-// AnomalyKind says what a check saw. Reports derive the violated guarantees from it. The kinds of
+// AnomalyKind classifies a violation. Reports derive the violated guarantees from it. The kinds of
 // transactions are those of graph.Names. A check of your own may use any other name.
 type AnomalyKind string
 
-// The kinds that several checks report, or that one check must tell apart.
+// The kinds that several checks report, or that one check must distinguish.
 const (
 	// LostWrite is an acknowledged write that was never applied, or that the final reads lack.
 	LostWrite AnomalyKind = "lost-write"

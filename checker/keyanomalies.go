@@ -125,7 +125,7 @@ func (k *keyHistory) wrongReads(initial history.Value, rejected []history.Value,
 	return append(found, Anomaly{StaleRead, staleFinals[0].end})
 }
 
-// writeTimes tells by real time alone which values of a key were certainly overwritten.
+// writeTimes determines by real time alone which values of a key were certainly overwritten.
 type writeTimes struct {
 	// until is the last time at which a write of each value can have taken effect.
 	until map[valueID]int64

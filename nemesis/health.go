@@ -153,7 +153,7 @@ func (m Model) impact(x *force, nodes []string) Impact {
 	switch c := x.Kind.cost(); {
 	case c.stalls != nil:
 		return Unbounded
-	case x.Kind == DrainNode && len(nodes) == 1: // several may have nobody to hand over to
+	case x.Kind == DrainNode && len(nodes) == 1: // several may find no node for their leases
 		return Announced
 	case c == outage && x.Kind != PowerLoss:
 		return Exiting

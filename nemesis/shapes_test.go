@@ -45,7 +45,7 @@ func TestOneAtATime(t *testing.T) {
 func TestLasting(t *testing.T) {
 	b := shapeBounds()
 	b.Families = []Family{Process, Power, Network, Disk}
-	b.Model.Copies = nil // no disk is lost for good
+	b.Model.Copies = nil // no disk is lost permanently
 	for seed := range uint64(40) {
 		p, end := Lasting.DrawExtended(stream(seed), b)
 		rest := &Plan{Faults: slices.DeleteFunc(slices.Clone(p.Faults), func(f Fault) bool { return f.At.T < b.To })}

@@ -166,7 +166,7 @@ func TestOnlyNeededTimersWidenABound(t *testing.T) {
 	}
 }
 
-// The run's faults take the quorum away, but the model is told only of the first.
+// The run's faults take the quorum away, but the model receives only the first.
 func TestOutageOfRangeFailsRecovery(t *testing.T) {
 	soak.Slow(t)
 	x := threeNodeRun(t, `["at T+10s pause n2 for 24s", "at T+10s pause n3 for 24s"]`)

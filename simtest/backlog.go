@@ -7,7 +7,7 @@ import (
 	"simulacrum/internal/availability"
 )
 
-// backlog estimates when the members were busy with the operator's requests. A request goes on after
+// backlog estimates when the members were busy with the operator's requests. A request continues after
 // the operator has given up, and nothing reports its end. So each member is modeled as a queue, in
 // which such a request takes as long as the successful ones of its kind did on average.
 type backlog struct {

@@ -74,7 +74,7 @@ func TestSeedsDrawAllShapesThatFit(t *testing.T) {
 	}
 }
 
-// Each request blocks the system for a second, and goes on after the operator has given up.
+// Each request blocks the system for a second, and continues after the operator has given up.
 func TestLivenessBoundStartsWhenOperationsHaveDrained(t *testing.T) {
 	const patience = 1100 * time.Millisecond
 	for hang, exit := range map[time.Duration]int{0: run.ExitOK, 3 * time.Second: run.ExitLiveness} {

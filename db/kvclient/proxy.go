@@ -22,7 +22,7 @@ import (
 //
 //	gateway --{n2,n3}--> n1 --{n3}--> n2 --{}--> n3, the leaseholder
 //
-// A proxy goes on to another node only after a definite refusal. If a response is lost, it returns an
+// A proxy tries another node only after a definite refusal. If a response is lost, it returns an
 // ambiguous result, and the gateway decides whether the batch may be sent again.
 
 // proxyKind needs no version gate. An older node rejects an unknown kind without executing it, and

@@ -67,7 +67,7 @@ func (r *Replica) StallChanged() {
 	}
 }
 
-// stepDownIfStalled gives up the leadership of a stalled store. Raft never does so by itself, because
+// stepDownIfStalled relinquishes the leadership of a stalled store. Raft never does so by itself, because
 // heartbeats need no disk.
 func (r *Replica) stepDownIfStalled() {
 	if r.cfg.Health.Stalled && r.role == raft.StateLeader {
@@ -75,7 +75,7 @@ func (r *Replica) stepDownIfStalled() {
 	}
 }
 
-// stepDownIfLeaseless gives up the leadership if r's requests have brought no valid lease for as long
+// stepDownIfLeaseless relinquishes the leadership if r's requests have brought no valid lease for as long
 // as one lasts. Its links may be good enough for heartbeats, while each lease expires before it commits.
 func (r *Replica) stepDownIfLeaseless() {
 	a := &r.availability

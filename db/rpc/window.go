@@ -127,7 +127,7 @@ func (w *window) drain() {
 	}
 }
 
-// openWindow gives a new connection its window, and asks the server for one if answers can be large.
+// openWindow creates the window of a new connection, and asks the server for one if answers can be large.
 // A client has no heartbeats to protect, and the system connection carries no bulk data.
 func (c *conn) openWindow() {
 	n := c.link.node

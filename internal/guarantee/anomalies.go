@@ -8,7 +8,7 @@ import (
 	"simulacrum/checker/graph"
 )
 
-// Anomaly is a kind of violation, with what it shows.
+// Anomaly is a kind of violation, with the guarantees that it refutes.
 type Anomaly struct {
 	Kind           checker.AnomalyKind
 	Title, Meaning string
@@ -33,7 +33,7 @@ const failedCheck checker.AnomalyKind = "failed-check"
 
 func names(all ...string) []string { return all }
 
-// anomalies says what each anomaly refutes. Those of transactions follow Adya and Elle.
+// anomalies lists the guarantees that each anomaly refutes. Those of transactions follow Adya and Elle.
 var anomalies = []Anomaly{
 	{Kind: "G0", Title: "G0 (dirty write)", ofModel: true, models: names("read-uncommitted")},
 	{Kind: checker.AbortedRead, Title: "G1a (aborted read)", ofModel: true, models: names("read-committed"),

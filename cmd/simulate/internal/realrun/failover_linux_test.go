@@ -23,7 +23,7 @@ topology = { ranges = 1, region = [{ name = "local", zones = ["a", "b", "c"], no
 	r.await("a write", func() bool { return r.wroteSince(0) })
 	target, nodes := r.Deployment.Target(), []string{"n1", "n2", "n3"}
 
-	// The cuts come first, because clients leave a paused gateway for good.
+	// The cuts come first, because clients leave a paused gateway permanently.
 	for i := range nodes {
 		r.Advance(r.Sim.Now().Add(5 * time.Second))
 		ends := []string{nodes[i], nodes[(i+1)%3]}
