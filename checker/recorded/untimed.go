@@ -209,7 +209,7 @@ func requireCountedWrites(h *history.History, o Options, verdicts []checker.Verd
 	v := &verdicts[0]
 	counted := v.Sensitivity != nil && v.Sensitivity.ReadBack+v.Sensitivity.Unread > 0
 	if o.HasMinReadBack && o.MinReadBack > 0 && plant.Passed(verdicts) && !counted && !hasTimes(h) {
-		plant.Withdraw(v, checker.Unknown, "-min-read-back needs real time to tell which reads follow a write; record invocations, or leave out the flag")
+		plant.Withdraw(v, checker.Unknown, "-min-read-back needs real time to determine which reads follow a write; record invocations, or leave out the flag")
 	}
 }
 

@@ -72,7 +72,7 @@ var anomalies = []Anomaly{
 	{Kind: checker.WrongTimestamps, Title: "Wrong timestamps", refutes: names(consistentOrder), doubts: names(anyModel, linearizableWrites, durability),
 		checks: names("witness", "transaction-witness", "monotonic"), Meaning: "The order that the system's own timestamps give does not explain the results. Another order might."},
 	{Kind: "wrong-contents", Title: "Wrong contents", refutes: names(correctContents), doubts: names(durability, anyModel),
-		checks: names("kept", "set", "set-full", "counter", "pn-counter", "total-queue"), Meaning: "A set, a counter, a queue or the final state differs from what was written."},
+		checks: names("kept", "set", "set-full", "counter", "pn-counter", "total-queue"), Meaning: "A set, a counter, a queue or the final state differs from the acknowledged writes."},
 	{Kind: "data-loss", Title: "Data lost with its disks", refutes: names(durability), checks: names("data-loss"),
 		Meaning: "The faults destroyed so many replicas of some data that it cannot be recovered."},
 	{Kind: "inconsistent-attempt", Title: "Inconsistent reads within an attempt", refutes: names(consistentAttempts), checks: names("attempt-reads"),

@@ -91,7 +91,7 @@ func (s *sweeping) junitSuites(sum *summary) (all []junitSuite) {
 		}
 		if len(t.Missing) > 0 {
 			what := fmt.Sprintf("never in %d runs: %s", t.Runs, strings.Join(t.Missing, ", "))
-			suite.Cases = append(suite.Cases, failed("events that the scenario is there to have", t.Scenario, run.ExitVacuous, what))
+			suite.Cases = append(suite.Cases, failed("events that the scenario requires", t.Scenario, run.ExitVacuous, what))
 		}
 		all = append(all, suite)
 	}
