@@ -14,7 +14,7 @@
 // them. What the cache holds is never trusted to be true, only replaced by what has
 // a higher generation (descriptors) or sequence (leases).
 //
-// If the Router cannot reach the leaseholder, another replica forwards the batch (ServeProxy).
+// If the Router cannot reach the leaseholder, another node forwards the batch (ServeProxy).
 // If a replica does not respond while another has the lease, the Router abandons the attempt.
 //
 // A batch that only reads may cross ranges. It is then divided, and all parts are sent

@@ -13,7 +13,7 @@ import (
 	"simulacrum/sim/network"
 )
 
-// linkedCluster has replicas on n1 to n3, all leases on n1, and a gateway n4 with an empty cache.
+// linkedCluster has replicas on n1 to n3, all leases on n1, and gateways from n4 on with empty caches.
 type linkedCluster struct {
 	*cluster
 	// beforeServe is called by each store, which returns a time-out if the task must then end.
@@ -21,14 +21,18 @@ type linkedCluster struct {
 	lastID      uint64
 }
 
-// newLinkedCluster starts the nodes. Those named in old do not know proxyKind, like earlier releases.
+// newLinkedCluster starts four nodes. Those named in old do not know proxyKind, like earlier releases.
 func newLinkedCluster(t *testing.T, old string) *linkedCluster {
+	return newLinkedClusterOf(t, []kv.NodeID{1, 2, 3, 4}, old)
+}
+
+func newLinkedClusterOf(t *testing.T, nodes []kv.NodeID, old string) *linkedCluster {
 	store := newFakeCluster(t, 1)
 	store.split(keys.Key("g"), 2)
 	c := &linkedCluster{cluster: &cluster{tb: t, s: store.s, store: store, procs: map[string]*process{}}}
 	c.net = network.New(c.s, network.Config{Decode: true})
 	name := func(n kv.NodeID) string { return fmt.Sprintf("n%d", n) }
-	for id := kv.NodeID(1); id <= 4; id++ {
+	for _, id := range nodes {
 		p := c.start(name(id))
 		local := kv.SenderFunc(func(t env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
 			if c.beforeServe != nil {
@@ -40,7 +44,8 @@ func newLinkedCluster(t *testing.T, old string) *linkedCluster {
 			return store.evaluate(id, ba)
 		})
 		tr := NewTransport(p, p.node, id, local, name)
-		p.router = NewRouter(p, tr, Config{Self: id, WatchLeases: true, FirstRange: func() *kv.RangeDescriptor { return store.ranges[0].desc }})
+		p.router = NewRouter(p, tr, Config{Self: id, WatchLeases: true, Nodes: func() []kv.NodeID { return nodes },
+			FirstRange: func() *kv.RangeDescriptor { return store.ranges[0].desc }})
 		ServeStore(p, p.node, local)
 		if !strings.Contains(old, name(id)) {
 			ServeProxy(p, p.node, local, tr)

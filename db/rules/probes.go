@@ -110,6 +110,7 @@ const (
 	FirstRangeCorrected env.Probe = Prefix + "cached first range replaced from gossip"
 	FirstRangeWoken     env.Probe = Prefix + "idle first range woken for gossip"
 	Redialed            env.Probe = Prefix + "broken connection redialled"
+	BatchRelayed        env.Probe = Prefix + "batch served through a relay"
 	BatchProxied        env.Probe = Prefix + "batch served through a proxy"
 	AttemptAbandoned    env.Probe = Prefix + "attempt at a former leaseholder abandoned"
 	RaftBacklogBypassed env.Probe = Prefix + "urgent Raft messages bypassed a backlog"

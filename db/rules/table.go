@@ -174,6 +174,7 @@ var table = []Rule{
 	{"An ambiguous result stays ambiguous", "kvclient: outcome of an attempt unknown"},
 	{"A connection that breaks while in use is redialled at once", Redialed},
 	{"A request goes around a broken link, through other replicas", BatchProxied},
+	{"A node that reaches no majority of a range's voters sends through a node without a replica", BatchRelayed},
 	{"A gateway leaves a silent replica when another has the lease", AttemptAbandoned},
 	{"Heartbeats and votes do not wait behind the log entries of other ranges", RaftBacklogBypassed},
 

@@ -170,6 +170,7 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 	s.router = kvclient.NewRouter(e, regional{batches, s}, kvclient.Config{
 		Self: cfg.NodeID, FirstRange: s.firstRange, Clock: s.clock, Intercept: cfg.InterceptAttempts, Observe: cfg.ObserveBatches,
 		Ahead:       func(k keys.Key) bool { return s.wanted != nil && s.wanted.Ahead(k) },
+		Nodes:       func() []kv.NodeID { return s.peers.ids },
 		WatchLeases: true,
 	})
 	kvclient.ServeStore(e, s.rpc, kv.SenderFunc(s.admitAndSend))
