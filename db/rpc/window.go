@@ -36,7 +36,8 @@ const (
 )
 
 // window limits the unconfirmed bytes in one direction of a connection to what the receiver has
-// confirmed within the last windowTime. Frames are not divided, so the last one may exceed the limit.
+// confirmed within the last windowTime. Frames are not divided, so one that begins within
+// minWindow may exceed the limit.
 type window struct {
 	n    *Node
 	conn env.Conn
@@ -75,12 +76,19 @@ func (w *window) limit() uint64 {
 
 func (w *window) full() bool { return w.sent-w.confirmed >= w.limit() }
 
+// fits reports whether the window has room for all of f. A frame that only began in it would add its
+// own time to windowTime, and a liveness heartbeat crosses the link twice.
+func (w *window) fits(f *frame) bool {
+	unconfirmed := w.sent - w.confirmed
+	return unconfirmed < minWindow || unconfirmed+f.windowBytes() <= w.limit()
+}
+
 // backlogged reports whether a large frame would have to wait. w may be nil.
 func (w *window) backlogged() bool { return w != nil && (len(w.queue) > 0 || w.full()) }
 
 // delays reports whether send would queue f. w may be nil.
 func (w *window) delays(f *frame) bool {
-	return w != nil && (len(w.queue) > 0 || f.windowBytes() > smallFrame && w.full())
+	return w != nil && (len(w.queue) > 0 || f.windowBytes() > smallFrame && !w.fits(f))
 }
 
 // send transmits f, or queues it until the window has room.
@@ -118,7 +126,7 @@ func (w *window) confirm(id uint64) {
 
 // drain sends the queued frames that fit.
 func (w *window) drain() {
-	for !w.full() && len(w.queue) > 0 {
+	for len(w.queue) > 0 && w.fits(w.queue[0]) {
 		f := w.queue[0]
 		w.queue[0], w.queue = nil, w.queue[1:]
 		if w.release(f) {

@@ -87,3 +87,18 @@ func TestWindowsWithOlderPeer(t *testing.T) {
 		t.Errorf("the older node got %d messages and %d answers, want %d of each", asServer.frames, asDialer.frames, count)
 	}
 }
+
+func TestFrameDoesNotOverfillGrownWindow(t *testing.T) {
+	a := newWorld(t, 1, nil).start("a")
+	large := &frame{typ: frameRequest, kind: noteKind.ID, payload: text(strings.Repeat("x", minWindow))}
+	size := large.windowBytes()
+	// The window has room for one byte more than is unconfirmed.
+	w := &window{n: a.node, confirmed: 2*size + 1, sent: 4*size + 1, echoes: []echo{{at: a.Mono()}}}
+	if !w.delays(large) {
+		t.Error("a frame may overfill the window")
+	}
+	w.sent -= size
+	if w.delays(large) {
+		t.Error("a frame waits although it fits")
+	}
+}

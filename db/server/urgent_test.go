@@ -66,7 +66,6 @@ func TestBulkTrafficSparesHeartbeats(t *testing.T) {
 			putMany(w, 1, 64, 16<<10)
 			all := []string{"n1", "n2", "n3", "n4", "n5"}
 			w.net.Degrade(all, all, network.LinkFault{Bandwidth: test.bandwidth})
-			w.run(2 * time.Second) // the windows forget the speed that the links had before
 			state := func() string {
 				s := fmt.Sprintf("%d failed heartbeats, %d ping time-outs, terms", w.sim.ProbeCount(liveness.ProbeHeartbeatFailed), w.sim.ProbeCount(rpc.ProbePingTimeout))
 				for _, d := range w.descs {
