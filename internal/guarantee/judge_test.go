@@ -67,6 +67,7 @@ func TestJudge(t *testing.T) {
 		{"misplaced replicas have recovered", []checker.Verdict{passed("liveness"), failed("placement")}, "+Recovery -Replica placement"},
 		{"a test that hangs says nothing on recovery", []checker.Verdict{found(failed("liveness"), checker.TestTimeout)}, "-Own tests"},
 		{"tolerated stale reads are not linearizable", []checker.Verdict{{Check: "register", Valid: checker.OK, Consistency: &checker.Consistency{}}, passed("porcupine")}, "+Linearizable writes _Durability"},
+		{"writes without a linearization refute linearizability", []checker.Verdict{{Check: "register", Valid: checker.Violation, Consistency: &checker.Consistency{}}}, "-Linearizability -Linearizable writes ?Durability"},
 		{"a tolerated race may be the cause", []checker.Verdict{passed("races"), failed("always")}, "-Application invariants ?Freedom from races"},
 		{"a possible race", []checker.Verdict{found(passed("races"), checker.PossibleRace)}, "?Freedom from races"},
 		{"wrong data puts a model in doubt", []checker.Verdict{serializable, failed("queries")}, "?Serializability _Durability -Correct SQL results"},

@@ -55,11 +55,15 @@ func modelChecksOf(verdicts []checker.Verdict) (m modelChecks) {
 		switch model := checkedModel(v); {
 		case isTransactional(model), slices.Contains(names("list-append", "rw-register", "programs"), v.Check):
 			m.transactions = true
-		case model != "":
+		case model != "", checksLinearization(v):
 			m.objects = true
 		}
 	}
 	return m
+}
+
+func checksLinearization(v *checker.Verdict) bool {
+	return v.Check == "register" || v.Check == "porcupine"
 }
 
 func isTransactional(model string) bool { return recorded.Implies(model, "read-uncommitted") }
@@ -85,7 +89,7 @@ func withModels(verdicts []checker.Verdict) []checker.Verdict {
 	model := &checker.Consistency{Checked: "linearizable", Tested: "linearizable"}
 	for i := range verdicts {
 		switch v := &verdicts[i]; {
-		case v.Check != "register" && v.Check != "porcupine":
+		case !checksLinearization(v):
 		case v.Consistency == nil:
 			v.Consistency = model
 		default:
@@ -126,6 +130,9 @@ func (m *modelChecks) addAnomaly(v *checker.Verdict, a Anomaly) {
 		return
 	}
 	m.add(v, v.Consistency.Checked, Violated)
+	if v.Consistency.Checked == "" && checksLinearization(v) {
+		m.add(v, "linearizable", Violated) // the check has tolerated stale reads, and failed even so
+	}
 	for _, model := range v.Consistency.Refuted {
 		m.add(v, model, Violated)
 	}
