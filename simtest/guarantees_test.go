@@ -9,6 +9,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/guarantee/guaranteetest"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/internal/analysis"
@@ -159,6 +160,8 @@ func TestBugViolatesWhatItsAnomalyRefutes(t *testing.T) {
 	} {
 		r, d := store.analyze(t)
 		got := analysis.AnomalyOf(r) + ": " + rowsWith(d, func(row analysis.Row) bool { return row.All.Violated > 0 })
+		_, violated, _ := strings.Cut(want, ": ")
+		guaranteetest.WantViolated(t, r.Guarantees, violated)
 		if got != want || r.Chart == nil || len(r.Chart.Faults) != 1 {
 			t.Errorf("got %q, want %q and a chart with the faults\n%s", got, want, explain(r))
 		}

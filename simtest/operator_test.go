@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/guarantee/guaranteetest"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/run"
@@ -144,7 +145,8 @@ func TestOperationMustSucceed(t *testing.T) {
 		o := Operator{Operations: []Operation{{Name: name, Do: stuck}}}
 		expectVerdict(t, operated(t, o, plan), run.ExitOK, "")
 		o.Operations[0].MustSucceed = true
-		expectVerdict(t, operated(t, o, plan), run.ExitLiveness, name+" did not succeed")
+		r := expectVerdict(t, operated(t, o, plan), run.ExitLiveness, name+" did not succeed")
+		guaranteetest.WantViolated(t, r.Guarantees, "Administrative operations")
 	}
 }
 

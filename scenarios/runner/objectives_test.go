@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/guarantee/guaranteetest"
 	"simulacrum/internal/soak"
 	"simulacrum/scenarios"
 	"simulacrum/simtest/harness"
@@ -66,6 +67,9 @@ func TestObjectives(t *testing.T) {
 			v := r.Verdicts[slices.IndexFunc(r.Verdicts, func(v run.Verdict) bool { return v.Check == harness.SLOCheck })]
 			if r.Exit != c.exit || (v.Exit() == run.ExitLiveness) != (c.exit == run.ExitLiveness) || v.Exit() == run.ExitVacuous || !strings.Contains(v.Summary, c.summary) {
 				t.Errorf("exit %d with %+v, want %d and %q", r.Exit, v, c.exit, c.summary)
+			}
+			if c.name == "a region is cut off" {
+				guaranteetest.WantViolated(t, r.Guarantees, "Service objectives")
 			}
 			if warnings := strings.Join(r.Warnings, "\n"); !strings.Contains(warnings, c.warns) || (warnings == "") != (c.warns == "") {
 				t.Errorf("warnings %q, want %q", warnings, c.warns)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/guarantee/guaranteetest"
 	"simulacrum/internal/soak"
 	"simulacrum/simtest/run"
 )
@@ -27,7 +28,11 @@ func TestAssertionsAreVerdicts(t *testing.T) {
 		for _, env := range [][]string{nil, {sdkOutputVariable + "=/dev/stderr"}, {sdkOutputVariable + "=sdk.json"}} {
 			p := tool("asserts", c.event)
 			p.Env = env
-			v := verdictOf(t, runUnreported(t, alone(t, p), run.Request{Seed: 1}), "assertions")
+			r := runUnreported(t, alone(t, p), run.Request{Seed: 1})
+			if c.failure != "" {
+				guaranteetest.WantViolated(t, r.Guarantees, "Assertions of the program")
+			}
+			v := verdictOf(t, r, "assertions")
 			if failed := c.failure != ""; (v.Exit() == run.ExitSafety) != failed || !strings.Contains(v.Summary, c.failure) || failed && !strings.Contains(v.Details[0], `{"n": 7}`) {
 				t.Errorf("%s with %v: %+v", c.event, env, v)
 			}

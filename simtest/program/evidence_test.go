@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/guarantee/guaranteetest"
 	"simulacrum/internal/soak"
 	"simulacrum/sim/guest"
 	"simulacrum/simtest/run"
@@ -78,6 +79,9 @@ func TestExcusesAndGaps(t *testing.T) {
 			r := runUnreported(t, s, run.Request{Seed: 1})
 			if text := fmt.Sprint(r.Warnings, r.Doubts, r.Verdicts, r.Internal); r.Exit != c.exit || !strings.Contains(text, c.text) {
 				t.Errorf("exit code %d, want %d and %q in: %s", r.Exit, c.exit, c.text, text)
+			}
+			if strings.HasPrefix(c.name, "leak") {
+				guaranteetest.WantViolated(t, r.Guarantees, "No leaked goroutines")
 			}
 		})
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"simulacrum/internal/app/inject"
+	"simulacrum/internal/guarantee/guaranteetest"
 	_ "simulacrum/internal/roomy"
 	"simulacrum/internal/soak"
 	"simulacrum/internal/source"
@@ -101,6 +102,7 @@ func TestEachCommitFindsDoubleDeposit(t *testing.T) {
 	if replay.Exit != run.ExitSafety || !slices.ContainsFunc(replay.Verdicts, func(v run.Verdict) bool { return v.Check == inject.CheckDuplicates && v.Verdict == run.WordViolation }) {
 		t.Errorf("the replay does not find the duplicate: %+v", replay.Verdicts)
 	}
+	guaranteetest.WantViolated(t, stored.Result.Guarantees, "No duplicate commits, Own tests")
 	if replay.Trace != stored.Result.Trace || len(replay.Faults) != 1 || replay.Faults[0].Kind != "cut" || replay.Faults[0].Effects != 1 {
 		t.Errorf("the replay has trace %s and faults %v; the run had trace %s and one cut", replay.Trace, replay.Faults, stored.Result.Trace)
 	}

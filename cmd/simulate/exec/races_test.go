@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"simulacrum/internal/guarantee/guaranteetest"
 	"simulacrum/internal/soak"
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/run"
@@ -21,8 +22,9 @@ func TestEachRaceFindsLostUpdate(t *testing.T) {
 
 	replay, err := runner.Scenarios{}.Run(run.Request{Scenario: filepath.Join(dir, "exec", "each-race-1", "scenario.toml"), Seed: 1})
 	if err != nil || replay.Exit != run.ExitSafety || len(replay.Notes) > 0 {
-		t.Errorf("the recording does not repeat the race: %+v, %v", replay, err)
+		t.Fatalf("the recording does not repeat the race: %+v, %v", replay, err)
 	}
+	guaranteetest.WantViolated(t, replay.Guarantees, "Freedom from races")
 	code, printed = simulateExec(t, dir, walletArgs("twice", "-each-race", "-seeds", "1-1", "-pairs", "0", "-accept", "UPDATE deposits")...)
 	expect(t, code, run.ExitOK, printed)
 }

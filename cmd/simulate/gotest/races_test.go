@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/guarantee/guaranteetest"
 	"simulacrum/internal/soak"
 	"simulacrum/simtest"
 	"simulacrum/simtest/program"
@@ -60,6 +61,7 @@ func testRaceAfterFault(t *testing.T) {
 	}) {
 		t.Errorf("exit code %d: %+v", r.Exit, r.Verdicts)
 	}
+	guaranteetest.WantViolated(t, r.Guarantees, "No data races")
 }
 
 // testGoRaceCases runs the tests of Go's own detector, whose names say whether they race.

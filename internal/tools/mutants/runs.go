@@ -45,6 +45,8 @@ type Outcome struct {
 	CPU time.Duration `json:"cpu_ns,omitempty"`
 	// Executed is set if the run executed the code of an automatic mutant.
 	Executed bool `json:"executed,omitempty"`
+
+	guarantees map[string]string // their states; nil if the outcome comes from a file
 }
 
 // Caught reports whether a check objected.
@@ -176,7 +178,7 @@ func (r *Runs) execute(t Trial) (Outcome, error) {
 	return o, r.read(&o, stdout.Bytes(), stderr.String())
 }
 
-// read takes the run's exit code and violated checks from the first line of JSON. It returns usage
+// read takes the run's exit code, checks and guarantees from the first line of JSON. It returns usage
 // errors, which concern all trials, and stores any other end without a verdict in o.
 func (r *Runs) read(o *Outcome, stdout []byte, stderr string) error {
 	if o.Exit == 2 && strings.Contains(stderr, "\ngoroutine ") {
@@ -186,9 +188,10 @@ func (r *Runs) read(o *Outcome, stdout []byte, stderr string) error {
 		return fmt.Errorf("%s -seed %d: usage: %s", o.Scenario, o.Seed, strings.TrimSpace(stderr))
 	}
 	var result struct {
-		Exit     int
-		Internal string
-		Verdicts []struct{ Check, Verdict string }
+		Exit       int
+		Internal   string
+		Verdicts   []struct{ Check, Verdict string }
+		Guarantees map[string]string
 	}
 	err := json.NewDecoder(bytes.NewReader(stdout)).Decode(&result)
 	if err != nil && (o.Exit == exitOK || o.Caught()) {
@@ -197,6 +200,7 @@ func (r *Runs) read(o *Outcome, stdout []byte, stderr string) error {
 	if err == nil && o.Exit == exitVacuous {
 		o.Exit = result.Exit // a sweep is also vacuous if its only run passes, but lacks a rare event
 	}
+	o.guarantees = result.Guarantees
 	for _, v := range result.Verdicts {
 		if v.Verdict == "violation" {
 			o.Checks = append(o.Checks, v.Check)

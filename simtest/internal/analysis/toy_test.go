@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -10,20 +11,24 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/checker/recorded"
 	"simulacrum/checker/toy"
+	"simulacrum/internal/guarantee/guaranteetest"
 	"simulacrum/internal/plant"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
 )
 
-// violatedBy returns the guarantees that the analysis of a run calls violated.
-func violatedBy(r *run.Result) string {
+// violatedBy returns the guarantees that the analysis of a run calls violated. Its result must agree.
+func violatedBy(t *testing.T, r *run.Result) string {
+	t.Helper()
 	var names []string
 	for _, row := range documentOf(r).Matrix {
 		if row.All.Violated > 0 {
 			names = append(names, row.Guarantee)
 		}
 	}
-	return strings.Join(names, ", ")
+	violated := strings.Join(names, ", ")
+	guaranteetest.WantViolated(t, r.Guarantees, violated)
+	return violated
 }
 
 // The models of transactions that the matrix can have, from the strongest down to the named one.
@@ -61,7 +66,7 @@ func TestDefectOfTheToyViolatesWhatItsAnomalyRefutes(t *testing.T) {
 			shown = true
 			verdicts := plant.ListTransactions(store.History, o, false)
 			r := harness.SummarizeRecorded("toy", store.History, verdicts[:1])
-			if got := violatedBy(r); got != c.want {
+			if got := violatedBy(t, r); got != c.want {
 				t.Errorf("%s, seed %d: %s violates\n%s, want\n%s", c.defect, seed, AnomalyOf(r), got, c.want)
 			}
 		}
@@ -78,7 +83,7 @@ func TestWrongTimestampsRefuteNoModel(t *testing.T) {
 		if verdicts[0].Valid != checker.OK || verdicts[1].Valid != checker.Violation {
 			continue
 		}
-		if got := violatedBy(harness.SummarizeRecorded("toy", store.History, verdicts[:2])); got != "Consistent order" {
+		if got := violatedBy(t, harness.SummarizeRecorded("toy", store.History, verdicts[:2])); got != "Consistent order" {
 			t.Errorf("seed %d violates %s", seed, got)
 		}
 		return
@@ -113,19 +118,51 @@ func TestWrongCollectionViolatesDurabilityOnlyIfItLostAWrite(t *testing.T) {
 		{"total-queue", serially(enqueue, read(history.Dequeue, history.NoKey())), lost},
 		{"counter", serially(write(history.Increment, 1), read(history.Read, history.Int(2))), "Wrong contents" + wrong},
 	} {
-		m, err := recorded.Find(c.model)
-		if err != nil {
-			t.Fatal(err)
-		}
-		verdicts, err := m.Judge(c.h, recorded.Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		r := harness.SummarizeRecorded("toy", c.h, verdicts)
-		if got := AnomalyOf(r) + ": " + violatedBy(r); got != c.want {
+		r := judgeRecorded(t, c.model, c.h, recorded.Options{})
+		if got := AnomalyOf(r) + ": " + violatedBy(t, r); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.model, got, c.want)
 		}
 	}
+}
+
+func TestWrongServiceViolatesItsOwnGuarantee(t *testing.T) {
+	const grant, attach = `"f":"w","arg":1,"result":21000`, `"f":"add","arg":[1,7]`
+	for _, c := range []struct {
+		model   string
+		actions []string // on one key, ten seconds apart
+		want    string
+	}{
+		{"unique-ids", []string{`"f":"r","result":1`, `"f":"r","result":1`}, "Unique identifiers"},
+		{"kafka", []string{`"f":"append","arg":7,"result":0`, `"f":"scan","result":{"rows":[["k",[0,7]],["k",[1,7]]]}`}, "Ordered delivery"},
+		{"lease", []string{grant, attach, `"f":"r","result":[7]`, `"f":"r","result":[7]`, `"f":"r","result":[7]`}, "Lease expiry"},
+		{"register", []string{`"f":"w","arg":1`, `"f":"r","result":2`}, "Linearizability, Linearizable writes"},
+	} {
+		var text strings.Builder
+		for i, a := range c.actions {
+			at := int64(i) * 10e9
+			fmt.Fprintf(&text, `{"id":%d,"client":"c","call":%d,"return":%d,"outcome":"ok","ts":"%[3]d,0","actions":[{"key":"k",%s}]}`+"\n", i, at, at+1, a)
+		}
+		h, err := history.ReadJSONL(strings.NewReader(text.String()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := violatedBy(t, judgeRecorded(t, c.model, h, recorded.Options{Skewed: true})); got != c.want {
+			t.Errorf("%s violates %q, want %q", c.model, got, c.want)
+		}
+	}
+}
+
+func judgeRecorded(t *testing.T, model string, h *history.History, o recorded.Options) *run.Result {
+	t.Helper()
+	m, err := recorded.Find(model)
+	if err != nil {
+		t.Fatal(err)
+	}
+	verdicts, err := m.Judge(h, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return harness.SummarizeRecorded("toy", h, verdicts)
 }
 
 func TestIsolationHoldsOnlyWithConcurrency(t *testing.T) {
