@@ -186,6 +186,17 @@ func (n *Node) RTT(to string) (rtt time.Duration, ok bool) {
 	return 0, false
 }
 
+// LatestRTT returns the shorter of the last two round trips to a peer, or 0 if there are fewer. It
+// shows a new delay sooner than RTT, and ignores a single late answer.
+func (n *Node) LatestRTT(to string) time.Duration {
+	p := n.peers[to]
+	if p == nil || p.samples.n < 2 {
+		return 0
+	}
+	s := &p.samples
+	return min(s.ring[(s.n-1)%len(s.ring)].rtt, s.ring[(s.n-2)%len(s.ring)].rtt)
+}
+
 // RemoteOffsets lists the peers whose clocks were measured of late, by name.
 func (n *Node) RemoteOffsets() []Offset {
 	var all []Offset

@@ -46,8 +46,8 @@ type clusterView Server
 
 var _ store.ClusterView = (*clusterView)(nil)
 
-// Stores implements store.ClusterView. A store is left out whose node, or whose node's
-// liveness, has not been heard of: nothing can be said about it.
+// Stores implements store.ClusterView. It leaves out a store if its node or that node's liveness
+// record is unknown. A node whose record has expired is only suspect while it answers pings.
 func (v *clusterView) Stores(now hlc.Timestamp) []placement.Store {
 	all := make([]placement.Store, 0, len(v.stores.ids))
 	for _, id := range v.stores.ids {
@@ -59,6 +59,10 @@ func (v *clusterView) Stores(now hlc.Timestamp) []placement.Store {
 		}
 		if !known || node == nil {
 			continue
+		}
+		if status == placement.Unavailable && (d.NodeID == v.cfg.NodeID || v.rpc.Healthy(node.Address)) {
+			// All records expire behind a slow leaseholder of theirs, which must still find a successor.
+			status = placement.Suspect
 		}
 		if node.Draining && status == placement.Live {
 			status = placement.Draining // its record may not say so yet

@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -296,6 +297,21 @@ func TestSlowNodeShedsLeases(t *testing.T) {
 	}
 }
 
+// No heartbeat succeeds behind such a delay, so by their records no node could take the lease.
+func TestDelayedNodeShedsLivenessRange(t *testing.T) {
+	const ping = 3 * time.Second
+	w := newWorld(t, map[string]int64{"lease.epoch": 1, "allocator.interval": int64(time.Second), "liveness.expiry": int64(2 * time.Second),
+		"rpc.ping_interval": int64(ping), "rpc.ping_timeout": int64(5 * time.Second), "raft.tick": int64(500 * time.Millisecond)}, nil)
+	w.run(8 * ping)
+	holder := w.node(1).server.Replica(1).State().Lease.Replica.NodeID
+	others := slices.DeleteFunc([]string{"n1", "n2", "n3", "n4", "n5"}, func(n string) bool { return n == endpoint(holder) })
+	w.net.Degrade([]string{endpoint(holder)}, others, network.LinkFault{Delay: 600 * time.Millisecond})
+	w.net.Degrade(others, []string{endpoint(holder)}, network.LinkFault{Delay: 600 * time.Millisecond})
+	w.until(2*ping+failoverLimit, "the lease stays", func() bool {
+		return w.node(holder).server.Replica(1).State().Lease.Replica.NodeID != holder
+	})
+}
+
 func TestOnlyOwnDelayedLinksAreSlow(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {
@@ -306,12 +322,13 @@ func TestOnlyOwnDelayedLinksAreSlow(t *testing.T) {
 		{"all links", 21 * ms, 21 * ms, 80 * ms, 0, true},
 		{"one peer", 21 * ms, ms, 60 * ms, 0, false},
 		{"between regions", ms, ms, 500 * ms, 0, false},
+		{"one peer is far too late", 2000 * ms, ms, 60 * ms, 0, false},
 		{"busy processor", 21 * ms, 21 * ms, 80 * ms, 10 * ms, false},
 	} {
 		var m linkMonitor
-		m.check(0, 0, []roundTrip{{1, 60 * ms}, {2, ms}, {3, ms}})
+		m.check(0, 0, []roundTrip{{1, 60 * ms, 0}, {2, ms, 0}, {3, ms, 0}})
 		for range delayedChecks {
-			m.check(0, c.lag, []roundTrip{{1, c.far}, {2, c.near}, {3, c.next}})
+			m.check(0, c.lag, []roundTrip{{1, c.far, c.far}, {2, c.near, c.near}, {3, c.next, c.next}})
 		}
 		if got := m.slow(0); got != c.want {
 			t.Errorf("%s: slow = %t, want %t", c.name, got, c.want)

@@ -14,6 +14,9 @@ const (
 	minLinkDelay = 4 * time.Millisecond
 	// delayedChecks is the number of consecutive checks that must find the links delayed.
 	delayedChecks = 3
+	// severeLinkDelay needs only two pings to count, because requests time out behind it. It exceeds
+	// the delay that bulk data may cause.
+	severeLinkDelay = 800 * time.Millisecond
 )
 
 // linkMonitor detects that a node's own links are delayed. A distant node is not slow, so each link
@@ -27,8 +30,9 @@ type linkMonitor struct {
 
 // roundTrip is the present round trip to a peer.
 type roundTrip struct {
-	to   kv.NodeID
-	time time.Duration
+	to     kv.NodeID
+	time   time.Duration // the shortest of the recent ones
+	latest time.Duration // the shorter of the last two
 }
 
 // check records the round trips at time now, and reorders them. lag is how long the node's own
@@ -43,6 +47,10 @@ func (m *linkMonitor) check(now, lag time.Duration, trips []roundTrip) {
 	slices.SortStableFunc(trips, func(a, b roundTrip) int { return cmp.Compare(m.shortest[a.to], m.shortest[b.to]) })
 	// Load delays pings too. Shedding all leases would only move that load to another node.
 	isDelayed := func(t roundTrip) bool { return t.time > 2*m.shortest[t.to]+minLinkDelay+4*lag }
+	isSevere := func(t roundTrip) bool { return t.latest > 2*m.shortest[t.to]+severeLinkDelay+4*lag }
+	if len(trips) >= 2 && isSevere(trips[0]) && isSevere(trips[1]) {
+		m.slowUntil = now + store.SlowPeriod
+	}
 	if len(trips) < 2 || !isDelayed(trips[0]) || !isDelayed(trips[1]) {
 		m.delayed = 0
 		return

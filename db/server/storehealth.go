@@ -49,7 +49,7 @@ func (s *Server) watchStores(t env.Task) {
 func (s *Server) appendRoundTrips(trips []roundTrip) []roundTrip {
 	for _, n := range s.peers.ids {
 		if rtt, ok := s.rpc.RTT(s.peers.address(n)); ok && n != s.cfg.NodeID {
-			trips = append(trips, roundTrip{n, rtt})
+			trips = append(trips, roundTrip{to: n, time: rtt, latest: s.rpc.LatestRTT(s.peers.address(n))})
 		}
 	}
 	return trips
