@@ -31,7 +31,9 @@ func (x *run) availabilityVerdicts(r *Result) []checker.Verdict {
 	}
 	r.Recoveries = x.recoveries()
 	excuses := x.clientExcuses(r, model)
-	unserved := checker.Unserved(checker.DemandOf(x.waits(r.History), excuses.Away), excuses, int64(x.keyBound(model)))
+	bound := x.keyBound(model)
+	x.excuseHolds(&excuses, bound)
+	unserved := checker.Unserved(checker.DemandOf(x.waits(r.History), excuses.Away), excuses, int64(bound))
 	return []checker.Verdict{x.outages.AddLate(unserved), recovery}
 }
 

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/bits"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -204,6 +205,34 @@ script = [{file = "read.sql", text = "SELECT * FROM t;"}, {file = "hold.sql", te
 	x.availabilityVerdicts(&Result{History: h, Faults: x.life.Nemesis.Reports()})
 	if longest := x.outages.Failovers[0].Longest; longest.Length() > time.Second {
 		t.Errorf("counted a wait of %v for %s", longest.Length(), longest.Unit)
+	}
+}
+
+func TestLongSleepInTransactionIsNoOutage(t *testing.T) {
+	soak.Slow(t)
+	for sleep, want := range map[string]checker.Valid{
+		`SELECT pg_sleep(9);`:              checker.OK,
+		`\sleep 9 s`:                       checker.OK,
+		strings.Repeat("\\sleep 1 s\n", 9): checker.Violation,
+	} {
+		s, err := Parse(`name = "sleep"
+duration = "22s"
+checks.liveness = "5s"
+topology = {ranges = 1, region = [{name = "here", zones = ["a"], nodes = 1, clients = 1}], replicas = 1}
+[workload]
+name = "pgbench"
+client-timeout = "30s"
+[workload.pgbench]
+schedule = ["T+8s c1 seed=1 hold.sql"]
+script = [{file = "hold.sql", text = ` + strconv.Quote("BEGIN;\nSELECT 1;\n"+sleep+"\nCOMMIT;") + `}]`)
+		if err != nil {
+			t.Fatal(err)
+		}
+		x := laidOut(t, s, Options{})
+		x.life.Advance(sim.Time(20 * time.Second))
+		if v := x.availabilityVerdicts(&Result{History: x.life.Recorder.History()})[0]; v.Valid != want {
+			t.Errorf("%q: %s", sleep, v)
+		}
 	}
 }
 

@@ -286,8 +286,8 @@ func TestCheckHoldsOnlyForItsWriter(t *testing.T) {
 func TestSleepIsNoOutage(t *testing.T) {
 	soak.Slow(t)
 	for script, want := range map[string]int{
-		"SELECT 1;\n\\sleep 4 s\n":                       runs.ExitOK,
-		"SELECT 1;\n\\sleep 1 ms\nSELECT pg_sleep(4);\n": runs.ExitLiveness,
+		"SELECT 1;\n\\sleep 4 s\n": runs.ExitOK,
+		"SELECT 1;\n\\sleep 1 ms\n" + strings.Repeat("SELECT pg_sleep(1);\n", 4): runs.ExitLiveness,
 	} {
 		s, err := Parse(strings.NewReplacer(`"9s"`, `"12s"`, "[checks]", "[checks]\nliveness = '2s'").Replace(fmt.Sprintf(raceScenario, "", script)))
 		if err != nil {

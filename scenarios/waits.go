@@ -1,6 +1,9 @@
 package scenarios
 
 import (
+	"cmp"
+	"time"
+
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/workloads/pgbench"
@@ -12,6 +15,19 @@ func (x *run) waits(h *history.History) *history.History {
 		return w.WithoutSleeps(h)
 	}
 	return h
+}
+
+// excuseHolds excuses each sleep of a user's script that alone exceeds the bound for a key. Shorter
+// ones stay, or a script that often sleeps would leave no period to judge.
+func (x *run) excuseHolds(e *checker.Excuses, bound time.Duration) {
+	w, ok := x.workload.(*pgbench.Workload)
+	if !ok {
+		return
+	}
+	for _, hold := range w.Holds(bound) {
+		e.Excuse(hold)
+		e.Why = cmp.Or(e.Why, "a script slept for longer than that")
+	}
 }
 
 // judgeTimeouts adds the timeouts of a user's scripts that no fault explains to their verdicts.

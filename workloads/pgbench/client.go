@@ -70,7 +70,7 @@ func (c *client) disconnect() {
 	}
 }
 
-// exec sends a statement, and records it in the current execution.
+// exec sends a statement, and records it in the current execution and, if it sleeps, for Holds.
 func (c *client) exec(sql string) ([]Result, error) {
 	line := len(c.current.log)
 	c.current.log = append(c.current.log, strings.Join(strings.Fields(sql), " "))
@@ -78,6 +78,9 @@ func (c *client) exec(sql string) ([]Result, error) {
 	results, err := c.conn.Exec(c.task, sql, c.timeout)
 	if after := c.conn.Commit(); after != before {
 		c.current.commit = after
+	}
+	if err == nil && strings.Contains(strings.ToLower(sql), "pg_sleep") {
+		c.current.holds = append(c.current.holds, sleepPeriod{int64(sent), int64(c.Now())})
 	}
 	if n := len(results); err != nil {
 		c.current.log[line] += " -- " + err.Error()
@@ -91,11 +94,15 @@ func (c *client) exec(sql string) ([]Result, error) {
 // errStopped ends a script that is asleep when its client must stop.
 var errStopped = errors.New("the client stopped during \\sleep")
 
-// sleep runs \sleep, and records it for WithoutSleeps unless a transaction is open.
+// sleep runs \sleep, and records it for Holds if a transaction is open, or else for WithoutSleeps.
 func (c *client) sleep(d time.Duration) error {
-	if d > 0 && !c.conn.InTxn() {
-		now := int64(c.Now())
-		c.current.sleeps = append(c.current.sleeps, sleepPeriod{now, now + int64(d)})
+	period := sleepPeriod{int64(c.Now()), int64(c.Now()) + int64(d)}
+	switch {
+	case d <= 0:
+	case c.conn.InTxn():
+		c.current.holds = append(c.current.holds, period)
+	default:
+		c.current.sleeps = append(c.current.sleeps, period)
 	}
 	if !c.w.Wait(c.task, c.Client, d) {
 		return errStopped

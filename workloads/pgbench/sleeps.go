@@ -2,7 +2,9 @@ package pgbench
 
 import (
 	"strings"
+	"time"
 
+	"simulacrum/checker"
 	"simulacrum/checker/history"
 )
 
@@ -46,4 +48,17 @@ func (w *Workload) WithoutSleeps(h *history.History) *history.History {
 		}
 	}
 	return split
+}
+
+// Holds returns the periods in which a script slept inside a transaction or in pg_sleep, of those
+// that exceed a length. The script then waits by its own choice, and others may wait for its locks.
+func (w *Workload) Holds(longerThan time.Duration) (all []checker.Window) {
+	for _, x := range w.executions {
+		for _, hold := range x.holds {
+			if hold.to-hold.from > int64(longerThan) {
+				all = append(all, checker.Window{From: hold.from, To: hold.to})
+			}
+		}
+	}
+	return all
 }
