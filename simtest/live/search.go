@@ -19,8 +19,8 @@ import (
 
 // EachCommit is simulate exec -each-commit for a Go test. It runs the test once as it is, and then twice
 // for each commit that writes: the connection is cut after the commit has taken effect, and before it
-// has. Both look the same to a program, which must come to the right result in each. Each run is
-// a subtest with a new cluster.
+// has. Both look the same to a program, which must come to the right result in each. Further runs cut
+// before and after each different statement of these transactions. Each run is a subtest with a new cluster.
 //
 // A run that fails names the statements of its commit, and prints the line that replays it. Commits of
 // Config.Setup are not counted. A test without any commit fails as vacuous.

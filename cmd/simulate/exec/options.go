@@ -57,7 +57,7 @@ func (o *options) flagSet() *flag.FlagSet {
 	f := flag.NewFlagSet("simulate exec", flag.ContinueOnError)
 	f.SetOutput(io.Discard)
 	f.Func("seeds", fmt.Sprintf("run the seeds `A-B` (default: 1-%d; all with -each-commit and -each-race; 1-1 with -fault)", suite.DefaultSeeds), o.Sweep.ParseSeeds)
-	f.BoolVar(&o.EachCommit, "each-commit", false, "cut the connection at each commit in turn: seed 2N-1 after commit N, and seed 2N before it")
+	f.BoolVar(&o.EachCommit, "each-commit", false, "cut the connection at each commit in turn: seed 2N-1 after commit N, and seed 2N before it; the remaining seeds cut before and after the statements of these transactions")
 	f.BoolVar(&o.EachRace, "each-race", false, "hold a connection at each statement, commit and response in turn, and replay the suite's requests against each other; -isolation defaults to read-committed, or to the level of -upstream")
 	f.IntVar(&o.Pairs, "pairs", suite.DefaultPairs, "with -each-race: the `number` of second holds that are tried with each place")
 	f.Func("upstream", "run on copies of the PostgreSQL database at this `URL`; local starts a temporary server", func(s string) error {

@@ -82,7 +82,7 @@ func (a Action) Points() []Point {
 	case ClusterFault, DropIdle:
 		return []Point{Immediately, AtStatement, BeforeCommit, AfterCommit, BeforeResponse, BetweenRows}
 	case Cut:
-		return []Point{BeforeCommit, AfterCommit, BeforeResponse, BetweenRows}
+		return []Point{BeforeCommit, AfterCommit, AtStatement, BeforeResponse, BetweenRows}
 	case SerializationFailure:
 		return []Point{AtStatement, BeforeCommit}
 	case AmbiguousCommit:
@@ -103,7 +103,7 @@ func (p Point) InResponse() bool { return p == BeforeResponse || p == BetweenRow
 
 // NeedsSimulator reports whether the proxy in front of a real server cannot inject the fault.
 func (f Spec) NeedsSimulator() bool {
-	return f.Action == ClusterFault || f.Action == Delay || f.Point.InResponse()
+	return f.Action == ClusterFault || f.Action == Delay || f.Point == BetweenRows
 }
 
 // Replaces reports whether f is a cut at a commit without a name or a filter. Such a cut replaces an
@@ -137,7 +137,7 @@ func (f Spec) Validate() error {
 func (a Action) usage() string {
 	switch verb, _, _ := strings.Cut(string(a), " "); verb {
 	case "cut":
-		return `"cut after commit 3", "cut before commit 3", "cut before response 3" or "cut between rows 3"`
+		return `"cut after commit 3", "cut before commit 3", "cut at statement 3", "cut before response 3" or "cut between rows 3"`
 	case "error":
 		return `"error 40001 at statement 3", "error 40001 before commit 3", "error 40003 before commit 3" or "error 40003 after commit 3"`
 	case "drop":

@@ -18,37 +18,41 @@ import (
 	"simulacrum/simtest/spec"
 )
 
-// Counts are the numbers of statements and completed commits that passed a filter.
+// Counts are the numbers of statements, completed commits and responses to either that passed a filter.
 type Counts struct {
-	Statements, Commits int64
+	Statements, Commits, Responses int64
 	// SkippedForDDL is the number of commits that write rows, and that only their DDL has excluded.
 	SkippedForDDL int64
 
 	filter outside.Filter
 	places *places // a pointer, so that Counts stays comparable
+	blocks *blocks
 	log    *txnlog.Log
 }
 
 // Count starts counting the statements and commits that pass a filter. It does not affect the run.
 func (f *Faults) Count(filter outside.Filter) *Counts {
 	c := &Counts{filter: filter, places: &places{likely: map[outside.HoldSpec]bool{}}, log: new(txnlog.Log)}
+	c.blocks = &blocks{latest: map[uint64]*block{}, tried: map[[2]string]bool{}}
 	f.counts = append(f.counts, c)
 	return c
 }
 
-// steps returns the statements or the commits, whichever a point refers to. Responses are not logged.
+// steps returns the statements, commits or responses, whichever a point refers to. Rows are not logged.
 func (c *Counts) steps(point outside.Point) *txnlog.Steps {
 	switch {
-	case c.log == nil || point.InResponse():
+	case c.log == nil || point == outside.BetweenRows:
 		return new(txnlog.Steps)
 	case point == outside.AtStatement:
 		return &c.log.Statements
+	case point == outside.BeforeResponse:
+		return &c.log.Responses
 	}
 	return &c.log.Commits
 }
 
-// add counts a statement or a completed commit, as eligible or as skipped. A filter excludes DDL to
-// protect migrations, so it does not exclude a commit of rows whose DDL is only incidental.
+// add counts a statement, a completed commit or a response, as eligible or as skipped. A filter excludes
+// DDL to protect migrations, so it does not exclude a commit of rows whose DDL is only incidental.
 func (c *Counts) add(point outside.Point, step txnlog.Step, r Request) {
 	step.Eligible = outside.Selects(c.filter, r.Statements)
 	if !step.Eligible && point == outside.AfterCommit {
@@ -59,13 +63,22 @@ func (c *Counts) add(point outside.Point, step txnlog.Step, r Request) {
 	}
 	c.steps(point).Add(step)
 	switch {
+	case point == outside.AtStatement:
+		s := blockStatement{text: r.Statements[0].Text, step: step, next: len(c.log.Statements)}
+		if step.Eligible {
+			c.Statements++
+			s.number = c.Statements
+		}
+		c.blocks.addStatement(r.Conn, s)
 	case !step.Eligible && step.HasDDL:
 		c.SkippedForDDL++
 	case !step.Eligible:
-	case point == outside.AtStatement:
-		c.Statements++
+	case point == outside.BeforeResponse:
+		c.Responses++
+		c.blocks.addResponse(r.Conn, c.Responses)
 	default:
 		c.Commits++
+		c.blocks.addCommit(r.Conn, c.filter)
 	}
 }
 
@@ -93,7 +106,7 @@ func (c *Counts) Truncated() bool {
 	return max(len(*c.steps(outside.AtStatement)), len(*c.steps(outside.AfterCommit))) == txnlog.MaxSteps
 }
 
-// Named converts a fault at the N-th counted statement or commit into one that finds it by name.
+// Named converts a fault at the N-th counted statement, commit or response into one that finds it by name.
 func (c *Counts) Named(f outside.FaultSpec) outside.FaultSpec {
 	if f.Point != outside.Immediately && f.Of == "" {
 		step, occurrence := c.steps(f.Point).Nth(f.N)
@@ -107,7 +120,7 @@ func (c *Counts) Named(f outside.FaultSpec) outside.FaultSpec {
 // Retried reports whether the program repeated the statement, or committed the transaction, that a
 // fault had interrupted. baseline is from a run without faults.
 func (c *Counts) Retried(in *Injection, baseline *Counts) bool {
-	point := in.Fault.Point
+	point := in.interrupted
 	next, counted := in.next[c.log]
 	return counted && c.steps(point).Retried(in.step, next.step, point != outside.BeforeCommit, *baseline.steps(point))
 }

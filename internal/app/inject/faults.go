@@ -43,9 +43,21 @@ func New(now func() sim.Time, races *racesearch.Search, apply func(in *Injection
 type Request struct {
 	Conn       uint64
 	Statements []conn.Statement
+	IsCommit   bool
 	FoundRows  bool // the commit has rows to write
 	Wrote      bool // the completed commit has changed a row; only Traffic needs it
 	KeptSchema bool // the DDL of the completed commit, if any, is known to have had no effect
+}
+
+// requestPoint returns the last point that the request itself has passed when it reaches a point.
+func (r Request) requestPoint(point outside.Point) outside.Point {
+	switch {
+	case !point.InResponse():
+		return point
+	case r.IsCommit:
+		return outside.AfterCommit
+	}
+	return outside.AtStatement
 }
 
 // Injections returns all faults, in the order of their requests.
@@ -89,13 +101,17 @@ func (f *Faults) Heal() {
 	}
 }
 
-// BeforeStatement records a statement that is about to run, and returns the error to force on it, or nil.
-func (f *Faults) BeforeStatement(id uint64, s conn.Statement) error {
+// BeforeStatement records a statement that is about to run, and returns the action that interrupts it,
+// or "". aborted is set if an error has failed the connection's transaction block.
+func (f *Faults) BeforeStatement(id uint64, s conn.Statement, aborted bool) outside.Action {
 	f.log(loggedStatement{f.now(), id, s})
-	if !s.IsDML() {
-		return nil
+	if s.IsDML() {
+		return f.Reach(outside.AtStatement, Request{Conn: id, Statements: []conn.Statement{s}})
 	}
-	return ForcedError(f.Reach(outside.AtStatement, Request{Conn: id, Statements: []conn.Statement{s}}))
+	for _, c := range f.counts {
+		c.blocks.control(id, s, aborted)
+	}
+	return ""
 }
 
 // counts reports whether a step counts towards the fault's N.
@@ -111,7 +127,9 @@ func (f *Faults) MayDuplicate(r Request) bool {
 		return false
 	}
 	step := f.Namer.Step(r.Statements, r.FoundRows)
-	isDue := func(in *Injection) bool { return in.remaining == 1 && in.counts(outside.AfterCommit, step, r) }
+	isDue := func(in *Injection) bool {
+		return in.remaining == 1 && (in.counts(outside.AfterCommit, step, r) || in.counts(outside.BeforeResponse, step, r))
+	}
 	return slices.ContainsFunc(f.armed, isDue) || slices.ContainsFunc(f.counts, func(c *Counts) bool { return c.log.NeedsRows(step) })
 }
 
@@ -130,9 +148,14 @@ func (f *Faults) Reach(point outside.Point, r Request) (interrupt outside.Action
 	if len(f.counts) == 0 && !f.waitsAt(point) {
 		return ""
 	}
-	step := f.Namer.Step(r.Statements, r.FoundRows)
+	var step txnlog.Step
+	if point.InResponse() { // its values are logged with its request
+		step.Name = f.Namer.Name(r.Statements, r.FoundRows)
+	} else {
+		step = f.Namer.Step(r.Statements, r.FoundRows)
+	}
 	// A commit is reached twice, and counts when it has completed.
-	if point == outside.AtStatement || point == outside.AfterCommit {
+	if point != outside.BeforeCommit && point != outside.BetweenRows {
 		for _, n := range f.counts {
 			n.add(point, step, r)
 		}
@@ -153,10 +176,11 @@ func (f *Faults) Reach(point outside.Point, r Request) (interrupt outside.Action
 			}
 			interrupt = in.Fault.Action
 		}
-		in.step = step
+		in.step = f.Namer.Step(r.Statements, r.FoundRows)
+		in.interrupted = r.requestPoint(point)
 		in.next = map[*txnlog.Log]position{}
 		for _, n := range f.counts {
-			in.next[n.log] = position{step: len(*n.steps(point)), statement: len(n.log.Statements)}
+			in.next[n.log] = position{step: len(*n.steps(in.interrupted)), statement: len(n.log.Statements)}
 		}
 		f.inject(in, r)
 		injected = append(injected, in)

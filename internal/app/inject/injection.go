@@ -35,7 +35,9 @@ type Injection struct {
 
 	seen map[string]int64 // the points that it has counted, by name
 	step txnlog.Step      // at which it was injected
-	next map[*txnlog.Log]position
+	// interrupted is Fault.Point, or for a response the last point of its statement or commit.
+	interrupted outside.Point
+	next        map[*txnlog.Log]position
 }
 
 // position has the indexes of what follows a fault in a log: the step of its own kind, and the statement.
@@ -78,11 +80,15 @@ func (in *Injection) Name() string {
 }
 
 // Named returns a fault that finds the same statement or commit in another run, by its name and its
-// occurrence. If the fault was not injected at one, Named returns it unchanged.
+// occurrence. If the fault was not injected at one, Named returns it unchanged. A cut before the
+// response to a commit becomes a cut after that commit, whose outcome a control run can reverse.
 func (in *Injection) Named() outside.FaultSpec {
 	f := in.Fault
 	if name := in.step.Name; name != "" {
 		f.Of, f.N = name, in.seen[name]
+	}
+	if f.Action == outside.Cut && f.Point == outside.BeforeResponse && in.interrupted == outside.AfterCommit {
+		f.Point = outside.AfterCommit
 	}
 	return f
 }
@@ -106,7 +112,7 @@ func (in *Injection) Timeline() string {
 
 // consequence returns what the client of an interrupted commit cannot see.
 func (in *Injection) consequence() string {
-	switch f := in.Fault; {
+	switch f := in.Named(); {
 	case f.Action != outside.Cut && f.Action != outside.AmbiguousCommit, !f.Point.AtCommit():
 		return ""
 	case f.Point == outside.AfterCommit:

@@ -27,7 +27,7 @@ func (f *Faults) WatchTraffic() *Traffic {
 
 // Watches reports whether Reach must be called for a point in a response.
 func (f *Faults) Watches(point outside.Point) bool {
-	return f.traffic != nil || f.waitsAt(point)
+	return f.traffic != nil || f.waitsAt(point) || point == outside.BeforeResponse && f.Counting()
 }
 
 func (t *Traffic) add(p faultspec.Place, r Request) {

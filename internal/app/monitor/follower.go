@@ -35,6 +35,10 @@ type follower struct {
 	unstarted []*pgproxy.Statement
 	// commitsBefore is Session.commits at the start of the last simple query, plus those of that query.
 	commitsBefore int
+	// unanswered is the last statement or commit, until its response begins.
+	unanswered inject.Request
+	// acknowledgments are to be called when the client learns of its commits: see Faults.LogCommit.
+	acknowledgments []func()
 }
 
 // transaction is the state of a connection's open transaction.
@@ -65,7 +69,7 @@ func (f *follower) connect() {
 func (f *follower) task(ctx context.Context) task { return task{f.session, ctx, f.wake} }
 
 func (f *follower) request() inject.Request {
-	return inject.Request{Conn: f.client.ID, Statements: f.txn.statements, FoundRows: f.txn.foundRows, KeptSchema: f.txn.keptSchema()}
+	return inject.Request{Conn: f.client.ID, Statements: f.txn.statements, IsCommit: true, FoundRows: f.txn.foundRows, KeptSchema: f.txn.keptSchema()}
 }
 
 // record converts a statement. Of its arguments, only booleans need their type: see race.Statement.
@@ -84,7 +88,7 @@ func record(s *pgproxy.Statement) conn.Statement {
 	return conn.NewStatement(text, args, argTypes, s.Kind == sqlscan.DDL, s.Kind == sqlscan.Data && !s.Aborted)
 }
 
-// beforeStatement records a statement, and may fail or hold it. writes is set if it may write or lock.
+// beforeStatement records a statement, and may fail, cut or hold it. writes is set if it may write or lock.
 func (f *follower) beforeStatement(ctx context.Context, statement *pgproxy.Statement, writes bool) error {
 	s, x, recorded := f.session, &f.txn, record(statement)
 	f.unstarted = f.unstarted[min(1, len(f.unstarted)):]
@@ -99,9 +103,12 @@ func (f *follower) beforeStatement(ctx context.Context, statement *pgproxy.State
 	hidden, usesAdvisoryLocks := f.hiddenTables(statement)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if recorded.IsDML() {
+		f.unanswered = inject.Request{Conn: f.client.ID, Statements: []conn.Statement{recorded}}
+	}
 	var err error
-	if !recorded.IsDML() || !f.missesFault(outside.AtStatement, inject.Request{Statements: []conn.Statement{recorded}}) {
-		err = s.faults.BeforeStatement(f.client.ID, recorded)
+	if !recorded.IsDML() || !f.missesFault(outside.AtStatement, f.unanswered) {
+		err = errorOf(s.faults.BeforeStatement(f.client.ID, recorded, statement.Aborted))
 	}
 	if err != nil || statement.Aborted {
 		return err
@@ -138,10 +145,15 @@ func (f *follower) afterStatement(s *pgproxy.Statement) {
 
 // interrupt injects the faults that are due at a point of the commit, unless the server has passed it.
 func (f *follower) interrupt(point outside.Point) error {
-	if f.missesFault(point, f.request()) {
+	f.unanswered = f.request()
+	if f.missesFault(point, f.unanswered) {
 		return nil
 	}
-	action := f.session.faults.Reach(point, f.request())
+	return errorOf(f.session.faults.Reach(point, f.unanswered))
+}
+
+// errorOf returns the error with which the proxy carries out an action, or nil.
+func errorOf(action outside.Action) error {
 	if action == outside.Cut {
 		return pgproxy.ErrCut
 	}
@@ -206,7 +218,7 @@ func (f *follower) afterCommit() (err error) {
 	if len(x.writers) > 0 && len(s.faults.Injections()) > 0 {
 		acknowledge := s.faults.LogCommit(f.request(), f.writtenRows(in, changes))
 		if err == nil {
-			acknowledge()
+			f.acknowledgments = append(f.acknowledgments, acknowledge)
 		}
 	}
 	s.mu.Unlock()
@@ -251,8 +263,8 @@ func (f *follower) endTransaction() {
 	f.txn = transaction{}
 }
 
-// beforeResponse records a response, and may hold it.
-func (f *follower) beforeResponse(ctx context.Context, failure *pgproto3.ErrorResponse) {
+// beforeResponse records a response, and may hold it or cut the connection.
+func (f *follower) beforeResponse(ctx context.Context, failure *pgproto3.ErrorResponse) error {
 	s := f.session
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -264,4 +276,14 @@ func (f *follower) beforeResponse(ctx context.Context, failure *pgproto3.ErrorRe
 		s.restarts++
 	}
 	_ = s.races.BeforeResponse(f.task(ctx), f.races.Connection, r) // a cancel request only ends the hold
+	request := f.unanswered
+	f.unanswered = inject.Request{}
+	if request.Statements != nil && s.faults.Reach(outside.BeforeResponse, request) == outside.Cut {
+		return pgproxy.ErrCut
+	}
+	for _, acknowledge := range f.acknowledgments {
+		acknowledge()
+	}
+	f.acknowledgments = nil
+	return nil
 }

@@ -117,6 +117,6 @@ func (o *observer) Rollback() {
 }
 
 // BeforeResponse implements pgproxy.Observer.
-func (o *observer) BeforeResponse(ctx context.Context, failure *pgproto3.ErrorResponse) {
-	o.report(func() { o.follower.beforeResponse(ctx, failure) })
+func (o *observer) BeforeResponse(ctx context.Context, failure *pgproto3.ErrorResponse) error {
+	return o.ask(func() error { return o.follower.beforeResponse(ctx, failure) })
 }

@@ -26,7 +26,7 @@ func (f *follower) needsSplit(all []*pgproxy.Statement) bool {
 	f.commitsBefore = s.commits
 	// After a fault, the rows of a commit are compared to find out whether it is a duplicate.
 	lostResponse := slices.ContainsFunc(s.faults.Injections(), func(in *inject.Injection) bool {
-		return in.At > 0 && in.Fault.Point == outside.AfterCommit
+		return in.At > 0 && in.Named().Point == outside.AfterCommit
 	})
 	mayDuplicate := lostResponse || slices.ContainsFunc(commits, func(commit []conn.Statement) bool {
 		return s.faults.MayDuplicate(inject.Request{Statements: commit})

@@ -320,16 +320,18 @@ func (c *Conn) finishRequest(status byte) {
 	}
 }
 
-// deliver sends the queued messages to the client, once the observer allows it.
+// deliver sends the queued messages to the client, unless the observer cuts the connection.
 func (c *Conn) deliver() {
 	if c.err != nil || len(c.client.outgoing) == 0 {
 		return
 	}
+	unreported := c.failure
 	if c.reported {
-		c.observer.BeforeResponse(c.request, nil)
-	} else {
-		c.observer.BeforeResponse(c.request, c.failure)
+		unreported = nil
 	}
+	c.check(c.observer.BeforeResponse(c.request, unreported))
 	c.reported, c.completion = c.failure != nil, 0
-	c.check(c.client.flush())
+	if c.err == nil {
+		c.check(c.client.flush())
+	}
 }

@@ -35,8 +35,8 @@ type Observer interface {
 	BeforeCommit(ctx context.Context) error
 	AfterCommit() error
 	Rollback()
-	// BeforeResponse receives the error in the response, or nil.
-	BeforeResponse(ctx context.Context, failure *pgproto3.ErrorResponse)
+	// BeforeResponse receives the error in the response, or nil. Any error that it returns cuts the connection.
+	BeforeResponse(ctx context.Context, failure *pgproto3.ErrorResponse) error
 }
 
 // Passive is an Observer that does nothing.
@@ -67,7 +67,7 @@ func (Passive) AfterCommit() error { return nil }
 func (Passive) Rollback() {}
 
 // BeforeResponse implements Observer.
-func (Passive) BeforeResponse(context.Context, *pgproto3.ErrorResponse) {}
+func (Passive) BeforeResponse(context.Context, *pgproto3.ErrorResponse) error { return nil }
 
 // MaxKept limits the bytes of rows and of COPY data that are kept for one statement.
 const MaxKept = 4 << 20

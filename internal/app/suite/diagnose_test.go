@@ -13,6 +13,7 @@ func TestDiagnose(t *testing.T) {
 	cut := []outside.FaultSpec{{Action: outside.Cut, Point: outside.AfterCommit, N: 1}}
 	abort := []outside.FaultSpec{{Action: outside.SerializationFailure, Point: outside.BeforeCommit, N: 1}}
 	fails, passes := evidence{faults: cut, failed: true, disrupted: true, abandoned: true}, evidence{faults: cut}
+	cutStatement := []outside.FaultSpec{{Action: outside.Cut, Point: outside.BeforeResponse, N: 1}}
 	idle := []outside.FaultSpec{{Action: outside.DropIdle}}
 	for _, c := range []struct {
 		name                   string
@@ -28,6 +29,8 @@ func TestDiagnose(t *testing.T) {
 		{"no error", evidence{faults: cut, failed: true}, fails, fails, run.ClassUnexplained},
 		{"printed error", evidence{faults: abort, failed: true, disrupted: true, abandoned: true, quoted: true}, passes, fails, run.ClassError},
 		{"swallowed error", evidence{faults: abort, failed: true, disrupted: true, abandoned: true}, passes, fails, run.ClassUnexplained},
+		{"committed after the error", evidence{faults: abort, failed: true, disrupted: true, abandoned: true, quoted: true, swallowed: "INSERT t"}, passes, fails, run.ClassFinding},
+		{"a cut statement has no opposite outcome", evidence{faults: cutStatement, failed: true, disrupted: true, abandoned: true}, passes, fails, run.ClassError},
 		{"retried", evidence{faults: abort, failed: true, disrupted: true, retried: true}, passes, fails, run.ClassFinding},
 		{"stopped early", evidence{faults: idle, failed: true, disrupted: true, shortened: true}, passes, fails, run.ClassError},
 		{"did all its work", evidence{faults: idle, failed: true, disrupted: true}, passes, fails, run.ClassUnexplained},

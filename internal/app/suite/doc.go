@@ -23,9 +23,10 @@
 // A control run gives the interrupted commit the opposite outcome. The first of these observations
 // that applies decides the class:
 //
+//   - a COMMIT was answered with ROLLBACK, and the program did not try again: finding if the failure
+//     repeats, otherwise unexplained.
 //   - no client received an error or lost its connection: unexplained.
-//   - the control run passes, so the data made the difference: finding if the failure repeats,
-//     otherwise unexplained.
+//   - the control run passes, so the data made the difference: the same.
 //   - the program retried all that was interrupted, and the command still fails: the same.
 //   - the program neither retried after an injected 40001 nor printed it: unexplained.
 //   - after a crash, a partition or dropped connections, the suite ran as many statements and

@@ -31,6 +31,9 @@ func IsClusterKind(kind string) bool { return kind == "crash" || kind == "partit
 // and writes, and precedes the further ones.
 func (p *planner) replaySeed() uint64 { return uint64(len(p.counts.Holds())) + 1 }
 
+// commitSeeds returns the number of seeds of -each-commit that cut at commits. Those at statements follow.
+func (p *planner) commitSeeds() uint64 { return 2 * uint64(p.counts.Commits) }
+
 // faults returns the faults of a seed other than replaySeed.
 func (p *planner) faults(seed uint64) []outside.FaultSpec {
 	switch {
@@ -38,6 +41,8 @@ func (p *planner) faults(seed uint64) []outside.FaultSpec {
 		return p.counts.Holds()[seed-1:][:1]
 	case p.EachRace:
 		return p.counts.FurtherHolds()[seed-p.replaySeed()-1:][:1]
+	case p.EachCommit && seed > p.commitSeeds():
+		return p.counts.StatementCuts()[seed-p.commitSeeds()-1:][:1]
 	case p.EachCommit:
 		point := outside.AfterCommit
 		if seed%2 == 0 {
@@ -67,7 +72,7 @@ func (p *planner) usableKinds() []string {
 		switch {
 		case IsClusterKind(kind) && len(p.nodes) == 0:
 			return true
-		case kind == "cut", kind == "40003": // they hide the outcome of a commit
+		case kind == "40003": // it hides the outcome of a commit
 			return p.counts.Commits == 0
 		}
 		return p.counts.Commits == 0 && p.counts.Statements == 0
@@ -93,7 +98,7 @@ func (p *planner) drawFault(rng *rand.Rand, kind string) outside.FaultSpec {
 	node, seconds := rng.IntN(max(len(p.nodes), 1)), 1+rng.IntN(10)
 	switch kind {
 	case "cut":
-		f.Action, points = outside.Cut, points[1:]
+		f.Action, points = outside.Cut, append(points, outside.BeforeResponse)
 	case "40001":
 		f.Action, points = outside.SerializationFailure, points[:2]
 	case "40003":
@@ -113,8 +118,11 @@ func (p *planner) drawFault(rng *rand.Rand, kind string) outside.FaultSpec {
 
 // count returns how often the suite reached a point without faults.
 func (p *planner) count(point outside.Point) int64 {
-	if point == outside.AtStatement {
+	switch point {
+	case outside.AtStatement:
 		return p.counts.Statements
+	case outside.BeforeResponse:
+		return p.counts.Responses
 	}
 	return p.counts.Commits
 }

@@ -14,8 +14,8 @@ func TestDrawnFaultsAreValid(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := planner{Config: &Config{}, counts: scenarios.Counts{Statements: 5, Commits: 2}, nodes: []string{"n1", "n2"}}
-	seen := map[string]bool{}
+	p := planner{Config: &Config{}, counts: scenarios.Counts{Statements: 5, Commits: 2, Responses: 6}, nodes: []string{"n1", "n2"}}
+	seen, cuts := map[string]bool{}, map[outside.Point]bool{}
 	for seed := range uint64(200) {
 		clusterFaults := 0
 		for _, f := range p.faults(seed) {
@@ -29,7 +29,13 @@ func TestDrawnFaultsAreValid(t *testing.T) {
 			}
 			verb, _, _ := strings.Cut(f.Plan, " ")
 			seen[string(f.Action)+verb] = true
+			if f.Action == outside.Cut {
+				cuts[f.Point] = true
+			}
 		}
+	}
+	if len(cuts) != 4 {
+		t.Errorf("want cuts before and after statements and commits, got %v", cuts)
 	}
 	if len(seen) != len(FaultKinds) {
 		t.Errorf("only these kinds were drawn: %v", seen)

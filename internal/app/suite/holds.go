@@ -31,11 +31,8 @@ func (r *suiteRunner) searchPlace(seed uint64) (*session, error) {
 	if err != nil || first.failed() {
 		return first, err
 	}
-	last := &first.Verdicts[len(first.Verdicts)-1]
-	missedHold := last.Check == checkInjected && last.Valid == checker.Vacuous
-	if missedHold && seed > r.replaySeed() {
-		last.Valid, last.Unjudged = checker.OK, true // many statements depend on timing
-		first.Caveats = append(first.Caveats, "untested, since the suite did not reach it again: a race "+race.Place(hold.Hold.Place()).String())
+	if seed > r.replaySeed() {
+		first.excuseMissedFault("a race " + race.Place(hold.Hold.Place()).String())
 	}
 	for i, variant := range r.variants(first, hold.Hold) {
 		hold.Hold = variant

@@ -105,6 +105,9 @@ func (r *suiteRunner) runWithoutFaults() error {
 	r.counts, r.nodes, r.known = s.counts, s.Nodes, &s.failures
 	found := fmt.Sprintf("%s and %s are eligible for faults", checker.Plural(int(s.counts.Statements), "statement"), checker.Plural(int(s.counts.Commits), "commit"))
 	runs, enumerates := r.enumerated()
+	if r.EachCommit && runs > r.commitSeeds() {
+		found += fmt.Sprintf("; seeds %d-%d cut before and after each different statement of a transaction", r.commitSeeds()+1, runs)
+	}
 	if r.EachRace {
 		found = fmt.Sprintf("a connection can be held at %s between reads and writes, and at %d more", checker.Plural(len(s.counts.Holds()), "place"), len(s.counts.FurtherHolds()))
 		if runs > 0 {
@@ -173,7 +176,7 @@ func (r *suiteRunner) enumerated() (runs uint64, ok bool) {
 		places := uint64(len(r.counts.Holds()) + len(r.counts.FurtherHolds()))
 		return places + min(places, 1), true // see replaySeed
 	}
-	return 2 * uint64(r.counts.Commits), r.EachCommit
+	return r.commitSeeds() + uint64(len(r.counts.StatementCuts())), r.EachCommit
 }
 
 // Enumerates implements sweep.Enumerator.

@@ -165,6 +165,9 @@ func (r *suiteRunner) runAndClassify(seed uint64) (s *session, err error) {
 		if err == nil {
 			s, err = r.classify(s)
 		}
+		if err == nil && r.EachCommit && seed > r.commitSeeds() {
+			s.excuseMissedFault("a cut at " + r.counts.Named(r.faults(seed)[0]).Of)
+		}
 	}
 	if err != nil {
 		return nil, err

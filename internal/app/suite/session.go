@@ -329,6 +329,16 @@ func (s *session) judgeFaults() checker.Verdict {
 	return checker.Verdict{Check: checkInjected, Valid: checker.Vacuous, Summary: "the command never reached a fault: " + strings.Join(names, "; ")}
 }
 
+// excuseMissedFault turns the verdict that no fault was injected into a warning about what that left
+// untested. Many statements depend on timing, and so do not recur in each run.
+func (s *session) excuseMissedFault(untested string) {
+	last := &s.Verdicts[len(s.Verdicts)-1]
+	if last.Check == checkInjected && last.Valid == checker.Vacuous {
+		last.Valid, last.Unjudged = checker.OK, true
+		s.Caveats = append(s.Caveats, "untested, since the suite did not reach it again: "+untested)
+	}
+}
+
 // conclude returns a session's result. If it failed, its folder also gets a report.
 func (r *suiteRunner) conclude(s *session) (*run.Result, error) {
 	s.Caveats = slices.Compact(slices.Sorted(slices.Values(s.Caveats)))

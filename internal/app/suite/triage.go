@@ -29,6 +29,7 @@ type evidence struct {
 	abandoned bool                // the program did not repeat something that was interrupted
 	shortened bool                // the suite ran fewer statements or commits than without faults
 	quoted    bool                // the output quotes an injected serialization failure
+	swallowed string              // see inject.Counts.Swallowed
 	reaction  txnlog.Reaction     // to the last fault that hid the outcome of a commit
 
 	tests []string      // that failed, as far as the output names them
@@ -55,6 +56,8 @@ type diagnosis struct {
 	reason string
 }
 
+const swallowedError = "the program ignored an error, and its COMMIT was answered with ROLLBACK"
+
 // diagnose classifies a failed command whose run passed all other checks.
 //
 // A client sees the same error whether a commit is interrupted before or after it takes effect. If
@@ -73,6 +76,8 @@ func diagnose(e evidence, rerun rerunFunc) (diagnosis, error) {
 		return diagnosis{run.ClassUnexplained, "the command failed before any fault was injected"}, nil
 	case onlyHolds(e.faults):
 		return diagnoseHold(e, rerun)
+	case e.swallowed != "":
+		return confirm(swallowedError)
 	case !e.disrupted:
 		return diagnosis{run.ClassUnexplained, "the command failed although no client received an error"}, nil
 	}
@@ -114,7 +119,12 @@ func diagnose(e evidence, rerun rerunFunc) (diagnosis, error) {
 
 // isAmbiguous reports whether a fault hides the outcome of a commit from the client.
 func isAmbiguous(f outside.FaultSpec) bool {
-	return f.Action == outside.Cut || f.Action == outside.AmbiguousCommit
+	return f.Point.AtCommit() && (f.Action == outside.Cut || f.Action == outside.AmbiguousCommit)
+}
+
+// hitsRequest reports whether a fault interrupts a known request. The others may interrupt any, or none.
+func hitsRequest(f outside.FaultSpec) bool {
+	return f.Action == outside.Cut || f.Action == outside.AmbiguousCommit || f.Action == outside.SerializationFailure
 }
 
 // oppositeOutcomes moves each ambiguous fault to the other side of its commit.
@@ -138,6 +148,7 @@ func (r *suiteRunner) evidenceOf(s *session) (evidence, error) {
 	e := evidence{faults: s.injectedFaults(), failed: s.commandFailed(), violated: s.finding() != nil, disrupted: s.disrupted}
 	e.shortened = s.counts.Statements < r.counts.Statements || s.counts.Commits < r.counts.Commits
 	e.timedOut = s.Verdicts[0].Check == checkTimeout && checker.Worst(s.Verdicts[1:]...) != checker.Violation
+	e.swallowed = s.counts.Swallowed(&r.counts)
 	e.raced = len(s.Races.Causes()) > 0
 	for _, p := range s.Races.Places() {
 		e.busy = e.busy || p.Busy
@@ -149,11 +160,11 @@ func (r *suiteRunner) evidenceOf(s *session) (evidence, error) {
 	}
 	retries := 0
 	for _, in := range s.injected() {
-		if isAmbiguous(in.Fault) {
+		if isAmbiguous(in.Named()) {
 			e.reaction = s.counts.Reaction(in, &r.counts)
 		}
 		switch {
-		case !isAmbiguous(in.Fault) && in.Fault.Action != outside.SerializationFailure: // it may interrupt any request, or none
+		case !hitsRequest(in.Fault):
 		case s.counts.Retried(in, &r.counts):
 			retries++
 		default:
@@ -190,6 +201,9 @@ func (r *suiteRunner) triage(s *session) (evidence, error) {
 
 // omissions returns warnings about the parts of the suite that a run may seem to cover, but does not.
 func (r *suiteRunner) omissions(s *session, e evidence) (warnings []string) {
+	if e.swallowed != "" && !e.failed {
+		warnings = append(warnings, swallowedError+", which no test noticed: "+e.swallowed)
+	}
 	if n := r.counts.SkippedForDDL; n > 0 && r.EachCommit && r.test == nil {
 		warnings = append(warnings, fmt.Sprintf("not tested: %s with both DDL and writes of rows; add -ddl", checker.Plural(int(n), "commit")))
 	}
@@ -230,6 +244,9 @@ func (r *suiteRunner) assignClass(s *session, e evidence) error {
 		return err
 	}
 	s.triage = &run.Triage{Class: d.class, Group: d.reason + lastPlace(e.faults)}
+	if d.reason == swallowedError { // the last fault may have hit another statement
+		s.triage.Group = d.reason + ": " + e.swallowed
+	}
 	v := &s.Verdicts[0]
 	if d.class == run.ClassError {
 		d.reason = "an injected error reached the caller"

@@ -158,6 +158,8 @@ func (all Steps) surplus(s Step, baseline Steps, key func(Step) uint64) int {
 // Log is what a program has done in one run.
 type Log struct {
 	Statements, Commits Steps
+	// Responses are those to statements and commits. Their steps have only names.
+	Responses Steps
 
 	namer    Namer
 	suspects []*suspect

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"simulacrum/db/sql/conn"
+	"simulacrum/db/sql/sqlstate"
 	"simulacrum/internal/app/inject"
 	"simulacrum/scenarios/internal/txnwatch"
 	"simulacrum/scenarios/outside"
@@ -22,8 +23,8 @@ type Commit struct {
 	Statements []string
 }
 
-// readyAndIdle is PostgreSQL's ReadyForQuery message outside a transaction.
-const readyAndIdle = "Z\x00\x00\x00\x05I"
+// PostgreSQL's message ReadyForQuery outside a transaction, and in one that has failed.
+const readyAndIdle, readyAndAborted = "Z\x00\x00\x00\x05I", "Z\x00\x00\x00\x05E"
 
 // Cut is the last commit at which a connection was cut; nil: there was none.
 func (v *Visitors) Cut() *Commit { return v.cut }
@@ -123,7 +124,7 @@ func (c *visitor) InterruptCommit(done bool, statements []conn.Statement) (cut b
 }
 
 func (c *visitor) commitOf(statements []conn.Statement) inject.Request {
-	return inject.Request{Conn: c.id, Statements: statements, FoundRows: c.follower.FoundRows(), Wrote: c.follower.Wrote(), KeptSchema: c.follower.KeptSchema()}
+	return inject.Request{Conn: c.id, Statements: statements, IsCommit: true, FoundRows: c.follower.FoundRows(), Wrote: c.follower.Wrote(), KeptSchema: c.follower.KeptSchema()}
 }
 
 // Count starts counting the statements and commits that pass a filter. It does not affect the run.
@@ -155,13 +156,24 @@ var _ conn.Injector = injector{}
 // Defaults implements conn.Injector.
 func (i injector) Defaults() [][2]string { return i.visitor.owner.run.Settings }
 
-// BeforeStatement implements conn.Injector.
+// BeforeStatement implements conn.Injector. A gateway can only fail a statement. For a cut it fails
+// this one and all that follow, and respond closes the connection in place of the error.
 func (i injector) BeforeStatement(s conn.Statement) error {
 	c := i.visitor
 	if s.IsDML() {
 		c.request = inject.Request{Conn: c.id, Statements: []conn.Statement{s}}
 	}
-	return c.owner.faults.BeforeStatement(c.id, s)
+	var action outside.Action
+	if !c.isCut {
+		action = c.owner.faults.BeforeStatement(c.id, s, c.aborted)
+		c.isCut = action == outside.Cut
+	}
+	// In an aborted block, a statement either ends that state, or fails and gets a response of its own.
+	c.aborted = false
+	if c.isCut {
+		return sqlstate.New(sqlstate.ConnectionException, "the connection is cut")
+	}
+	return inject.ForcedError(action)
 }
 
 // StartStatement implements conn.Scheduler. It follows BeforeStatement, which cannot wait.

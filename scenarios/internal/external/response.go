@@ -69,6 +69,9 @@ func middleRow(data []byte) int {
 // respond sends a gateway's messages to the program, and injects the faults that wait for a response.
 // It reports whether the connection is still open.
 func (c *visitor) respond(t env.Task, data []byte) bool {
+	if c.isCut {
+		return false
+	}
 	faults, request, first := c.owner.faults, c.request, !c.responding
 	if request.Statements == nil { // such as the response to a login or to BEGIN
 		c.send(data)

@@ -75,6 +75,8 @@ type visitor struct {
 
 	idle         bool // outside a transaction, with no request in progress
 	dropWhenIdle bool
+	aborted      bool // the program knows that its transaction block has failed
+	isCut        bool // before a statement, so that it gets no further response
 
 	gateway    string
 	request    inject.Request // the last statement or commit, until it is answered
@@ -300,6 +302,7 @@ func (v *Visitors) answers(t env.Task, c *visitor) {
 			c.answered = c.answered || answered
 		}
 		c.idle = bytes.HasSuffix(b, []byte(readyAndIdle))
+		c.aborted = bytes.HasSuffix(b, []byte(readyAndAborted))
 		if c.idle && c.dropWhenIdle {
 			c.in.Push(nil)
 		}
