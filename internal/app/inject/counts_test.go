@@ -1,11 +1,13 @@
 package inject
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"simulacrum/db/sql/conn"
 	"simulacrum/scenarios/outside"
+	"simulacrum/sim"
 )
 
 func requestOf(sql string) (r Request) {
@@ -39,5 +41,81 @@ func TestIncidentalDDLGetsFaults(t *testing.T) {
 	fault := c.Named(outside.FaultSpec{Point: outside.AfterCommit, N: 1, Filter: filter})
 	if c.Commits != 2 || fault.N != 2 || fault.Filter.WithoutDDL {
 		t.Errorf("got %d commits, and the fault %v", c.Commits, fault)
+	}
+}
+
+// send reports statements as a gateway does that answers each. One that starts with ! is sent in an
+// aborted block.
+func send(f *Faults, script string) {
+	var open []conn.Statement
+	for text := range strings.SplitSeq(script, "; ") {
+		text, aborted := strings.CutPrefix(text, "!")
+		s := conn.NewStatement(text, nil, nil, false, strings.HasPrefix(text, "UPDATE") || strings.HasPrefix(text, "SELECT"))
+		f.BeforeStatement(1, s, aborted)
+		switch {
+		case s.IsDML():
+			open = append(open, s)
+			f.Reach(outside.BeforeResponse, Request{Conn: 1, Statements: []conn.Statement{s}})
+		case text == "BEGIN":
+			open = nil
+		case strings.HasPrefix(text, "COMMIT") && !aborted:
+			f.Reach(outside.AfterCommit, Request{Conn: 1, Statements: open, IsCommit: true})
+		}
+	}
+}
+
+func countsOf(script string) *Counts {
+	f := New(func() sim.Time { return 1 }, nil, nil)
+	c := f.Count(outside.Filter{})
+	send(f, script)
+	return c
+}
+
+const update = "UPDATE t SET n = 1; "
+
+func TestStatementCuts(t *testing.T) {
+	for script, want := range map[string]string{
+		"SELECT 1; BEGIN; " + update + "COMMIT; SELECT 1":                   "2 2",
+		"BEGIN; " + update + update + update + "COMMIT":                     "1 1 2 2",
+		"BEGIN; " + update + "COMMIT; BEGIN; " + update + "COMMIT":          "1 1",
+		"BEGIN; SELECT 1; ROLLBACK; BEGIN; " + update + "COMMIT":            "2 2",
+		"BEGIN; " + update + "COMMIT AND CHAIN; UPDATE u SET n = 1; COMMIT": "1 1 2 2",
+	} {
+		var got []string
+		for _, f := range countsOf(script).StatementCuts() {
+			got = append(got, fmt.Sprint(f.N))
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s: got cuts at %v, want %s", script, got, want)
+		}
+	}
+}
+
+func TestSwallowed(t *testing.T) {
+	const commits, swallows = "BEGIN; " + update + "COMMIT", "BEGIN; " + update + "!COMMIT"
+	for _, c := range []struct {
+		script, baseline string
+		want             bool
+	}{
+		{swallows, commits, true},
+		{swallows + "; " + commits, commits, false},
+		{swallows, swallows, false},
+		{"BEGIN; " + update + "!ROLLBACK", commits, false},
+		{"BEGIN; SELECT n FROM t; !COMMIT", commits, false},
+	} {
+		if got := countsOf(c.script).Swallowed(countsOf(c.baseline)); (got != "") != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
+func TestCutBeforeTheResponseToACommitIsOneAfterIt(t *testing.T) {
+	f := New(func() sim.Time { return 1 }, nil, func(*Injection, uint64) {})
+	f.Arm(outside.FaultSpec{Action: outside.Cut, Point: outside.BeforeResponse, N: 1})
+	r := requestOf("DELETE FROM t")
+	r.IsCommit = true
+	f.Reach(outside.BeforeResponse, r)
+	if got := f.Injections()[0].Named(); got.Point != outside.AfterCommit {
+		t.Errorf("got %v", got)
 	}
 }
