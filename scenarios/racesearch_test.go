@@ -22,8 +22,7 @@ duration = "9s"
 name = "pgbench"
 [workload.pgbench]
 schema-text = """CREATE TABLE t (id int PRIMARY KEY, n int, other int); INSERT INTO t VALUES (0, 1, 0), (1, 1, 0);
-CREATE TABLE names (name int); CREATE VIEW v AS SELECT id, n AS total, other FROM t;
-CREATE TABLE docs AS SELECT '[1, 1]'::jsonb AS d;"""
+CREATE TABLE names (name int); CREATE VIEW v AS SELECT id, n AS total, other FROM t;"""
 schedule = ["T+6s c1 seed=1 a.sql", "T+6.2s c2 seed=2 a.sql"]
 [[workload.pgbench.script]]
 file = "a.sql"
@@ -90,21 +89,12 @@ func TestRaceSearch(t *testing.T) {
 			[]string{"c1 read the column n, c2 changed it", "c2  UPDATE t SET n = 1 + 1", "c1  UPDATE t SET n = 1 + 1", "the failure disappears"}},
 		{"autocommit", search, read + write, runs.ExitSafety, []string{"lost update", "remains under SERIALIZABLE"}},
 		{"autocommit, upgraded", strings.TrimPrefix(search, level), read + write, runs.ExitSafety, []string{"lost update"}},
-		{"late lock", search, read + block("SELECT id FROM t WHERE id = 0 FOR UPDATE;\n"+write), runs.ExitSafety, []string{"lost update"}},
 		{"accepted", search + "accept = ['lost update.*UPDATE t']", block(read + write), runs.ExitOK, nil},
-		{"reload with a lock", search, read + block("SELECT n FROM t WHERE id = 0 FOR UPDATE \\gset\n"+write), runs.ExitOK, nil},
-		{"ignored reload", search, block(read + "SELECT n FROM t WHERE id = 0 FOR UPDATE;\n" + write), runs.ExitSafety, []string{"lost update"}},
-		{"subquery", level, block("UPDATE t SET n = (SELECT n + 1 FROM t WHERE id = 0) WHERE id = 0;\n\\sleep 300 ms\n"), runs.ExitSafety, []string{"lost update"}},
 		{"subquery on another row", level, block("UPDATE t SET n = (SELECT n + 1 FROM t WHERE id = 1) WHERE id = 0;\n\\sleep 300 ms\n"), runs.ExitOK, nil},
-		{"atomic", search, block(read + "UPDATE t SET n = n + 1 WHERE id = 0;\n"), runs.ExitOK, nil},
+		{"last writer wins", search, block(read + "\\set m :client_id + 5\nUPDATE t SET n = :m WHERE id = 0;\n"), runs.ExitOK, []string{"unjudged overlap", "the last writer wins"}},
 		{"version", search, block("SELECT n, other FROM t WHERE id = 0 \\gset\nUPDATE t SET n = :n + 1, other = :other + 1 WHERE id = 0 AND other = :other;\n"), runs.ExitOK, nil},
 		{"unread column", search, block(read + "UPDATE t SET other = :client_id WHERE id = 0;\n"), runs.ExitOK, nil},
-		{"view", search, block("SELECT total AS n FROM v WHERE id = 0 \\gset\n" + write), runs.ExitSafety, []string{"read the column n"}},
 		{"unread column of a view", search, block("SELECT other FROM v WHERE id = 0;\nUPDATE t SET n = :client_id + 5, other = other + 1 WHERE id = 0;\n"), runs.ExitOK, nil},
-		{"list of values", search, block(read + "UPDATE t SET n = x.n FROM (VALUES (0, :n + 1)) x(id, n) WHERE t.id = x.id;\n"), runs.ExitSafety, []string{"lost update"}},
-		{"replaced row", search, block(read + "DELETE FROM t WHERE id = 0;\nINSERT INTO t VALUES (0, :n + 1);\n"), runs.ExitSafety, []string{"c1 replaced it"}},
-		{"JSON field", search, block("SELECT d->>0 AS n FROM docs \\gset\nUPDATE docs SET d = jsonb_set(d, '{0}', to_jsonb(:n + 1));\n"), runs.ExitSafety, []string{"lost update"}},
-		{"other JSON fields", search, block("SELECT d FROM docs;\nUPDATE docs SET d = jsonb_set(d, '{:client_id}', '7');\n"), runs.ExitOK, nil},
 		{"write skew", search, block(fmt.Sprintf(register, "7")), runs.ExitSafety, []string{"write skew", "the failure disappears"}},
 		{"scans of other rows", search, block(fmt.Sprintf(register, ":client_id")), runs.ExitOK, nil},
 		{"one statement", search, "INSERT INTO names SELECT 7 WHERE NOT EXISTS (SELECT FROM names);", runs.ExitSafety, []string{"write skew"}},

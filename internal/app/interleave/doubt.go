@@ -5,7 +5,6 @@ import (
 	"context"
 	"regexp"
 	"slices"
-	"strings"
 
 	"simulacrum/db/sql/sqlstate"
 )
@@ -202,7 +201,7 @@ func (r *request) writesBack(query *step) bool {
 	for _, w := range r.writes() {
 		for i := 0; w.Is(0, "update") && i < w.Index("where"); i++ {
 			value, ok := w.input(i)
-			if ok && returned[normalize(value)] && !strings.Contains(strings.ToLower(w.columnOf(i)), "updated") {
+			if ok && returned[normalize(value)] {
 				return true
 			}
 		}

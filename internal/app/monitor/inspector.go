@@ -172,7 +172,7 @@ type version struct {
 // versions returns the version of each of a table's newest rows, by primary key or else by position.
 func (in *inspector) versions(database string, t table) (map[string]version, error) {
 	rows, err := in.query(database, fmt.Sprintf(`SELECT k, x, to_json(ARRAY(
-			SELECT CASE WHEN octet_length(v) > %d THEN hashtext(v)::text ELSE quote_nullable(v) END FROM unnest(texts) v))
+			SELECT CASE WHEN octet_length(v) > %d THEN 'digest ' || hashtext(v) ELSE quote_nullable(v) END FROM unnest(texts) v))
 		FROM (SELECT ROW(%s)::text, xmin, ARRAY[%s]::text[] FROM ONLY %s ORDER BY age(xmin), ctid LIMIT %d) newest (k, x, texts)`,
 		maxValueBytes, cmp.Or(t.key, "ctid"), t.columns, t.qualified, maxRows))
 	versions := make(map[string]version, len(rows))

@@ -20,19 +20,14 @@ type assignments struct {
 	overwritten []string
 	// guarded are those whose new value comes from the client, and whose old value is tested.
 	guarded []string
-	// replaced are all whose new value may not be computed from the stored one.
-	replaced []string
-	// merged are those with an assignment such as d = d || $1, which replaces fields of a JSON object.
-	merged []string
+	// combined are those whose new value combines the stored one with the client's, as greatest(n, $1)
+	// and d || $1 do.
+	combined []string
 	// parts has the JSON path, subscript or field of each column that is assigned only in part.
 	parts map[string]string
 	// clientTables are the aliases of the sources that hold the client's values, as in FROM (VALUES ...) v.
 	clientTables []string
 }
-
-// modificationStamp matches the columns that frameworks set with every update. The last writer is
-// meant to win there.
-var modificationStamp = regexp.MustCompile(`(?i)^(last|date)?_?(updated?|modified)_?(at|on|by|date|time)?$`)
 
 func (s *Statement) assignments() *assignments {
 	if s.assigned == nil {
@@ -51,13 +46,13 @@ func assignmentsOf(sql string, args []types.Datum) *assignments {
 		case *tree.Update:
 			a.clientTables = clientTablesOf(n.From)
 			a.tables = append(a.tables, n.Table.Name.Table)
-			a.add(n.Set, updatedName(n), columnsOf(n.Where, append(otherTables(root, n), a.clientTables...)...))
+			a.add(n.Set, columnsOf(n.Where, append(otherTables(root, n), a.clientTables...)...))
 		case *tree.Insert:
 			if n.OnConflict != nil && n.OnConflict.Update != nil {
 				a.tables = append(a.tables, n.Table.Table)
-				a.add(n.OnConflict.Update, insertedName(n), columnsOf(n.OnConflict.Where))
+				a.add(n.OnConflict.Update, columnsOf(n.OnConflict.Where))
 			} else if n.Upsert {
-				a.add([]*tree.Assignment{{Columns: n.Columns}}, insertedName(n), nil)
+				a.add([]*tree.Assignment{{Columns: n.Columns}}, nil)
 			}
 		}
 	})
@@ -127,8 +122,8 @@ func clientTablesOf(from []tree.TableExpr) (aliases []string) {
 	return aliases
 }
 
-// add records the assignments of one SET clause on the named target, whose WHERE tests the given columns.
-func (a *assignments) add(set []*tree.Assignment, target string, tested []string) {
+// add records the assignments of one SET clause, whose WHERE tests the given columns.
+func (a *assignments) add(set []*tree.Assignment, tested []string) {
 	for _, item := range set {
 		for _, column := range item.Columns {
 			part, x := a.splitPart(item, column)
@@ -139,16 +134,12 @@ func (a *assignments) add(set []*tree.Assignment, target string, tested []string
 			a.parts[column] += part
 			fromClient := a.isClientValue(x, column)
 			chooses := a.choosesClientValue(x, column)
-			if fromClient || chooses || !usesColumn(x, target, column) {
-				a.replaced = append(a.replaced, column)
-			} else if op, ok := x.(*tree.Binary); ok && op.Op == "||" {
-				a.merged = append(a.merged, column)
-			}
 			_, isCase := x.(*tree.Case)
 			switch {
-			case modificationStamp.MatchString(column):
 			case !fromClient && chooses && isCase:
 				a.guarded = append(a.guarded, column)
+			case !fromClient && (chooses || a.mergesClientValue(x, column)):
+				a.combined = append(a.combined, column)
 			case !fromClient:
 			case slices.Contains(tested, column):
 				a.guarded = append(a.guarded, column)
@@ -194,10 +185,10 @@ func (a *assignments) splitPart(item *tree.Assignment, column string) (part stri
 	return part, value
 }
 
-// overwrites reports whether a replaces what other has assigned to a column.
-func (a *assignments) overwrites(other *assignments, column string) bool {
-	samePart := a.parts[column] == "" || a.parts[column] == other.parts[column]
-	return samePart && slices.Contains(a.overwritten, column) && slices.Contains(other.all, column)
+// mergesClientValue reports whether x has the form d || $1, which replaces fields of a JSON object.
+func (a *assignments) mergesClientValue(x tree.Expr, column string) bool {
+	op, ok := x.(*tree.Binary)
+	return ok && op.Op == "||" && a.isColumn(a.simplify(op.Left), column) && len(a.storedColumns(op.Right)) == 0
 }
 
 // simplify removes casts, and the branches that the arguments rule out. Statements for partial

@@ -12,9 +12,13 @@
 // therefore uses keys only to select candidates. It then has each query evaluated on its snapshot,
 // with and without the other transaction's writes, and drops the candidate if the results are equal.
 //
-// A plain overwrite of a column that was read is a lost update. A guard, a second read, a view, a routine
-// or a subquery leaves that in doubt, and Find then decides by the stored values: see originOf and
-// sharedRow.judgeQuery. An overwrite that remains in doubt has the kind Unjudged.
+// A guess may warn, but only evidence may fail a run. These rules decide:
+//
+//   - A write skew needs two queries whose results each change with the other side's commit: see race.confirm.
+//   - A lost update within one statement needs a stored value that only its outdated snapshot gives: see
+//     sharedRow.judgeQuery.
+//   - Any other lost update needs values which show that the write derives from the outdated read: see
+//     overwrite.isLost. Without them, an overwrite has the kind Unjudged.
 //
 // A connection is held before these statements, to find these races:
 //

@@ -13,8 +13,8 @@ import (
 type Kind uint8
 
 const (
-	// LostUpdate is a request that reads a column and overwrites it, although another has changed it
-	// in between.
+	// LostUpdate is a request that reads a column and writes a value that derives from it, although
+	// another has changed it in between.
 	LostUpdate Kind = iota
 	// WriteSkew is two requests that write different rows, and each changes what the other has read.
 	WriteSkew
@@ -64,13 +64,13 @@ type race struct {
 	victim *Txn
 	missed *missedWrite
 	write  *step  // of the victim
-	column string // of a lost update; "" if the whole row was replaced
-	// inferred is set for a lost update whose read does not name the column. Only a changed result proves it.
-	inferred bool
-	reread   bool // a later statement has returned data of the other side
-	// suspects are the victim's steps that valueJudge examines. It sets proven for a lost update, or
-	// else may set doubtful to a race of the kind Unjudged, which has a doubt.
-	suspects []*step
+	column string // of a lost update
+	// later are the steps of the victim's request after its read. reread is set if one of them has
+	// returned data of the other side.
+	later  []*step
+	reread bool
+	// sharedRow.judge sets proven for a lost update, or else may set doubtful to a race of the kind
+	// Unjudged, which has a doubt.
 	proven   bool
 	doubtful *race
 	doubt    doubt
@@ -107,14 +107,17 @@ func (t *Tracker) Find(answer func([]*Question), lookUp func([]*RowChange)) (pat
 		}
 	}
 	answer(questions)
-	values := valueJudge{rowHistory: rowHistory{writers: t.writers}, serial: map[codePath][]serialWrite{}}
+	values := rowHistory{writers: t.writers}
+	var rows []sharedRow
 	for _, r := range all {
 		if q := r.missed.question; q.Changed || !q.Answered {
-			values.add(r)
+			rows = append(rows, values.sharedRows(r)...)
 		}
 	}
 	lookUp(values.pending)
-	values.judge()
+	for _, row := range rows {
+		row.judge()
+	}
 	var confirmed []*race
 	for _, r := range all {
 		isRace := r.confirm()
@@ -140,15 +143,12 @@ func candidates(victim *Txn, earlier []*Txn) (all []*race) {
 		all = append(all, withinStatements(victim, other)...)
 		for _, m := range missedWrites(steps, other) {
 			r := &race{kind: StaleRead, victim: victim, missed: m, write: victim.written[0].by}
-			later := steps[slices.Index(steps, m.read)+1:]
-			if !r.findOverwrite(later) && !r.inferOverwrite(later) {
-				r.suspects = slices.DeleteFunc(slices.Clone(later), func(s *step) bool { return s.txn != victim || len(s.writes()) == 0 })
-				r.reread = slices.ContainsFunc(later, func(s *step) bool { return len(s.shape.results) > 0 && s.maySee(other) })
-				if !r.reread {
-					r.reverse = missedWrites(other.request(), victim)
-				} else if !slices.ContainsFunc(r.suspects, func(s *step) bool { return s.overwrittenStep(other) != nil }) {
-					continue
-				}
+			r.later = steps[slices.Index(steps, m.read)+1:]
+			r.reread = slices.ContainsFunc(r.later, func(s *step) bool { return len(s.shape.results) > 0 && s.maySee(other) })
+			if !r.reread {
+				r.reverse = missedWrites(other.request(), victim)
+			} else if !slices.ContainsFunc(r.later, func(s *step) bool { return s.overwrittenStep(other) != nil }) {
+				continue
 			}
 			all = append(all, r)
 		}
@@ -206,102 +206,13 @@ func coversAny(reads []observed.Read, writes []observed.Write) bool {
 	})
 }
 
-// findOverwrite makes the race a lost update, if one of the victim's later steps overwrites a column
-// that it has read and that the other side has assigned.
-func (r *race) findOverwrite(later []*step) bool {
-	other := r.missed.write.txn
-	for i, s := range later {
-		for _, column := range s.assignments().overwritten {
-			readAgain := func(between *step) bool {
-				// A view or a function may return the column under another name.
-				isIndirect := !between.shape.writes && !between.shape.sharesTable(s.shape) && coversAny(between.reads(), s.writes())
-				return (between.shape.returns(column) || isIndirect) && between.maySee(other)
-			}
-			if s.txn != r.victim || !r.missed.read.shape.returns(column) || !r.missed.read.shape.sharesTable(s.shape) || slices.ContainsFunc(later[:i], readAgain) {
-				continue
-			}
-			for _, w := range s.writes() {
-				for _, lost := range other.writesIn(w.Key, "") {
-					// The columns that a function or a trigger assigns are not known.
-					byRoutine := !lost.by.shape.sharesTable(s.shape) && s.assignments().parts[column] == ""
-					if !w.Undone && (s.assignments().overwrites(lost.by.assignments(), column) || byRoutine) {
-						r.kind, r.write, r.column, r.missed.write = LostUpdate, s, column, lost.by
-						return true
-					}
-				}
-			}
-		}
-	}
-	return false
-}
-
-// inferOverwrite is findOverwrite for a read through a view, a function, a whole row or a generated
-// column. If the other side has changed only one row of those that were read, and the victim overwrites
-// all of that change, then a changed result shows that the read depended on it.
-func (r *race) inferOverwrite(later []*step) bool {
-	read, other := r.missed.read, r.missed.write.txn
-	var lost []writtenKey
-	for _, span := range read.reads() {
-		lost = append(lost, other.writesIn(span.Key, span.End)...)
-	}
-	key, last := lost[0].key, lost[len(lost)-1].by
-	if read.shape.writes || slices.ContainsFunc(lost, func(w writtenKey) bool { return w.key != key }) {
-		return false
-	}
-	deleted := false
-	for _, s := range later {
-		if (len(s.shape.results) > 0 || !s.shape.writes) && s.maySee(other) {
-			return false // the client may have read the new value
-		}
-		i := slices.IndexFunc(s.writes(), func(w observed.Write) bool { return w.Key == key && !w.Undone })
-		if i < 0 || s.txn != r.victim {
-			continue
-		}
-		replaces := deleted && s.shape.inserts && !s.shape.hasQuery
-		if column := s.erases(lost, read); replaces || column != "" {
-			r.kind = LostUpdate
-			r.inferred = true
-			r.write = s
-			r.column = column
-			r.missed.write = last
-			return true
-		}
-		deleted = s.writes()[i].Delete
-	}
-	return false
-}
-
-// erases returns a column that the writes have assigned, if the step overwrites all that can have
-// changed the result of a read. Otherwise it returns "".
-func (s *step) erases(writes []writtenKey, read *step) (column string) {
-	for _, w := range writes {
-		theirs := w.by.assignments()
-		if len(theirs.all) == 0 || w.by.shape.inserts { // the row itself may be new
-			return ""
-		}
-		for _, c := range theirs.all {
-			switch {
-			case s.assignments().overwrites(theirs, c):
-				column = c
-			case !modificationStamp.MatchString(c):
-				return ""
-			}
-		}
-	}
-	// A stamp changes the result by itself, even if only a trigger assigns it.
-	if slices.ContainsFunc(read.shape.results, modificationStamp.MatchString) && !read.shape.returns(column) {
-		return ""
-	}
-	return column
-}
-
-// confirm applies the answers and the result of valueJudge to a candidate, and reports whether it is a race.
+// confirm applies the answers and the result of sharedRow.judge to a candidate, and reports whether it is a race.
 func (r *race) confirm() bool {
 	if r.proven || r.reread || r.isWithinStatement() {
 		return r.proven
 	}
 	if q := r.missed.question; !q.Changed {
-		if !q.Answered && (r.kind != LostUpdate || r.inferred) {
+		if !q.Answered {
 			r.kind = Unjudged
 		}
 		return !q.Answered

@@ -139,8 +139,6 @@ func (r *race) sides() (what string, lines []line) {
 	victim, other := r.write.client, r.missed.write.client
 	otherSteps, otherEssential := r.missed.write.txn.request(), []*step{r.missed.write}
 	switch {
-	case r.kind == LostUpdate && r.column == "":
-		what = fmt.Sprintf("%s read a row, %s changed it, and %[1]s replaced it", victim, other)
 	case r.kind == LostUpdate:
 		what = fmt.Sprintf("%s read the column %s, %s changed it, and %[1]s overwrote that change", victim, r.column, other)
 	case r.kind == WriteSkew:

@@ -167,8 +167,6 @@ func (r Remote) Commit(rows []Row, probes []*Probe) history.Timestamp {
 		key := row.Table + "\x00" + row.Key
 		if v := row.Values; v != nil {
 			x.changes[key] = &RowChange{Key: key, Commit: ts, Table: row.Table, Before: v.Before, After: v.After, unkeyed: row.Unkeyed}
-		} else {
-			x.uninspected = true
 		}
 		writers := x.writersOf(row)
 		// If a row has new values although no statement updates its table, it was deleted and inserted.

@@ -28,24 +28,22 @@ type Statement struct {
 	txn        *Txn // nil until it has sent a batch
 	// request identifies the script run, or is 0 if the client does not mark its requests.
 	request  int64
-	assigned *assignments         // see assignments
-	scanned  map[string][]operand // see operands
-	answers  map[probeKey]*Probe  // of a Remote
-	indirect bool                 // of a Remote: it uses tables through a view or a routine
-	done     history.Timestamp    // of a Remote: when it ended
+	assigned *assignments        // see assignments
+	answers  map[probeKey]*Probe // of a Remote
+	indirect bool                // of a Remote: it uses tables through a view or a routine
+	done     history.Timestamp   // of a Remote: when it ended
 }
 
 // Txn is a transaction, with the statement that caused each read and write.
 type Txn struct {
 	*observed.Txn
-	steps       []*step
-	previous    *Txn              // on the same connection
-	remote      bool              // see Remote
-	uninspected bool              // of a Remote: only the tables of its rows are known
-	sent        history.Timestamp // see Remote.SendCommit
-	ended       time.Duration
-	written     []writtenKey          // sorted by key; set at the commit
-	changes     map[string]*RowChange // by key; see rowHistory.change
+	steps    []*step
+	previous *Txn              // on the same connection
+	remote   bool              // see Remote
+	sent     history.Timestamp // see Remote.SendCommit
+	ended    time.Duration
+	written  []writtenKey          // sorted by key; set at the commit
+	changes  map[string]*RowChange // by key; see rowHistory.change
 }
 
 // step is a statement within a transaction.

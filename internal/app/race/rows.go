@@ -24,10 +24,10 @@ type RowChange struct {
 
 func (c *RowChange) isUpdate() bool { return c.Before != nil && c.After != nil }
 
-// columns returns the columns whose values differ, in order and without modification stamps.
+// columns returns the columns whose values differ, in order.
 func (c *RowChange) columns() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.After)), func(column string) bool {
-		return c.Before[column] == c.After[column] || modificationStamp.MatchString(column)
+		return c.Before[column] == c.After[column]
 	})
 }
 

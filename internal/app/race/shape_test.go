@@ -28,7 +28,7 @@ func TestFingerprint(t *testing.T) {
 
 func TestOverwrittenColumns(t *testing.T) {
 	for sql, want := range map[string]string{
-		"UPDATE t SET a = $1, b = b + 1, c = now(), updated_at = $2 WHERE id = 1":                      "a",
+		"UPDATE t SET a = $1, b = b + 1, c = now(), updated_at = $1 WHERE id = 1":                      "a updated_at",
 		"UPDATE t SET a = 2, version = 5 WHERE version = 4":                                            "a",
 		"INSERT INTO t VALUES (1) ON CONFLICT (id) DO UPDATE SET a = excluded.a, b = t.b + excluded.b": "a",
 		"UPDATE t SET a = COALESCE($1, a), b = COALESCE($2::int, b), c = COALESCE(c, 0) + 1":           "a",

@@ -3,21 +3,21 @@ package race
 import (
 	"maps"
 	"slices"
-	"strings"
 
+	"simulacrum/checker/observed"
 	"simulacrum/internal/app/rowtext"
 )
 
-// This file judges by their values the overwrites that the text of their statements leaves in doubt.
+// This file finds the overwrites of a race among the rows that both of its sides have written.
 
 // doubt is the reason why an overwrite may be a lost update, with a way to rule that out.
 type doubt string
 
 const (
-	guardDoubt    doubt = "its condition accepted a value that had changed since the read; compare with the value that was read"
-	rereadDoubt   doubt = "the request may have ignored its later read; lock the row at the first read"
-	indirectDoubt doubt = "the request may have written a value from its outdated read; lock the row at that read"
-	queryDoubt    doubt = "the statement may have written a value from its outdated snapshot; lock the row in an earlier statement"
+	overwriteDoubt doubt = "the last writer wins, which loses an update if its value depends on its read; lock the row at that read"
+	guardDoubt     doubt = "its condition accepted a value that had changed since the read; compare with the value that was read"
+	rereadDoubt    doubt = "the request may have ignored its later read; lock the row at the first read"
+	queryDoubt     doubt = "the statement may have written a value from its outdated snapshot; lock the row in an earlier statement"
 )
 
 // sharedRow is a row that a race's victim wrote after its read, and after the other side.
@@ -28,137 +28,60 @@ type sharedRow struct {
 	first, theirs, ours *RowChange
 }
 
-// codePath identifies the code that reads and then writes. A transfer runs one UPDATE twice, with
-// different formulas, so repetitions are distinct.
-type codePath struct {
-	read, write *shape
-	repetition  int
-}
-
-func pathOf(read *shape, write *step) codePath {
-	p := codePath{read: read, write: write.shape}
-	for s := write.txn.steps[0]; s != write; s = s.next {
-		if s.shape == write.shape && len(s.writes()) > 0 {
-			p.repetition++
-		}
-	}
-	return p
-}
-
-// serialWrite is a write of a row that no other transaction has changed since the request read it.
-type serialWrite struct {
-	write  *step
-	change *RowChange
-}
-
-// valueJudge compares the overlapping executions of each code path with its serial executions.
-type valueJudge struct {
-	rowHistory
-	rows   []sharedRow
-	serial map[codePath][]serialWrite
-}
-
-// add requests the values of the rows that both sides of a candidate have written.
-func (j *valueJudge) add(r *race) {
+// sharedRows requests the values of the rows that both sides of a candidate have written.
+func (h *rowHistory) sharedRows(r *race) (all []sharedRow) {
 	other := r.missed.write.txn
-	for _, s := range r.suspects {
+	for _, s := range r.later {
 		for _, w := range s.writes() {
-			if w.Undone || len(other.writesIn(w.Key, "")) == 0 {
+			if s.txn != r.victim || w.Undone || len(other.writesIn(w.Key, "")) == 0 {
 				continue
 			}
-			since := j.between(w.Key, r.missed.snapshot, r.victim)
-			if len(since) == 0 {
-				continue
-			}
-			j.rows = append(j.rows, sharedRow{r, s, j.change(since[0], w.Key), j.change(other, w.Key), j.change(r.victim, w.Key)})
-			path := pathOf(r.missed.read.shape, s)
-			if _, known := j.serial[path]; !known && !r.isWithinStatement() {
-				j.serial[path] = j.serialWrites(path)
-			}
-		}
-	}
-}
-
-// serialWrites returns about MaxCandidates of the latest serial writes of a code path.
-func (j *valueJudge) serialWrites(path codePath) (all []serialWrite) {
-	for i, x := range slices.Backward(j.writers) {
-		if len(all) >= MaxCandidates {
-			break
-		}
-		write := slices.IndexFunc(x.steps, func(s *step) bool {
-			return s.shape == path.write && len(s.writes()) > 0 && pathOf(path.read, s) == path
-		})
-		if write < 0 {
-			continue
-		}
-		reads := slices.DeleteFunc(x.request(), func(s *step) bool { return s.shape != path.read })
-		snapshot := oldestSnapshot(x.TS, reads...)
-		mayOverlap := slices.ContainsFunc(committedAfter(j.writers[:i], snapshot), func(other *Txn) bool { return other.uninspected })
-		if len(reads) == 0 || mayOverlap {
-			continue
-		}
-		for _, w := range x.steps[write].writes() {
-			if !w.Undone && len(j.between(w.Key, snapshot, x)) == 0 {
-				all = append(all, serialWrite{x.steps[write], j.change(x, w.Key)})
+			wasRead := r.isWithinStatement() || coversAny(r.missed.read.reads(), []observed.Write{w})
+			if since := h.between(w.Key, r.missed.snapshot, r.victim); wasRead && len(since) > 0 {
+				all = append(all, sharedRow{r, s, h.change(since[0], w.Key), h.change(other, w.Key), h.change(r.victim, w.Key)})
 			}
 		}
 	}
 	return all
 }
 
-// judge marks the races that the values show to be lost updates, and those that remain in doubt.
-func (j *valueJudge) judge() {
-	type target struct {
-		codePath
-		table, column string
-	}
-	var targets []target
-	rows := map[target][]sharedRow{}
-	for _, row := range j.rows {
-		switch {
-		case row.ours.Before == nil || row.theirs.After == nil:
-		case row.ours.unkeyed && !maps.Equal(row.theirs.After, row.ours.Before): // they are different rows
-		case row.race.isWithinStatement():
-			row.judgeQuery()
-		case row.ours.After == nil:
-			row.judgeDeletion()
-		default:
-			for _, column := range row.theirs.columns() {
-				if !row.mayOverwrite(column) {
-					continue
-				}
-				t := target{pathOf(row.race.missed.read.shape, row.write), row.ours.Table, column}
-				if rows[t] == nil {
-					targets = append(targets, t)
-				}
-				rows[t] = append(rows[t], row)
-			}
+// judge marks the row's race as a lost update, or as one that may be.
+func (row sharedRow) judge() {
+	isUnknown := func(c *RowChange) bool { return c.unkeyed && c.Before == nil && c.After == nil }
+	switch {
+	case isUnknown(row.ours) || isUnknown(row.theirs):
+		row.judgeWithoutValues()
+	case row.ours.Before == nil || row.theirs.After == nil:
+	case row.ours.unkeyed && !maps.Equal(row.theirs.After, row.ours.Before): // they are different rows
+	case row.race.isWithinStatement():
+		row.judgeQuery()
+	case row.ours.After == nil:
+		row.judgeDeletion()
+	default:
+		for _, column := range row.theirs.columns() {
+			row.judgeColumn(column)
 		}
-	}
-	for _, t := range targets {
-		judgeColumn(t.column, rows[t], j.serial[t.codePath])
 	}
 }
 
-// judgeColumn judges the overlapping writes of one column by one code path.
-func judgeColumn(column string, rows []sharedRow, serialWrites []serialWrite) {
-	var overlapping, serial []execution
-	for _, row := range rows {
-		overlapping = append(overlapping, execution{row.write, row.first.Before[column], row.ours.Before[column], row.ours.After[column]})
+// judgeColumn judges the write of a column that the other side has changed.
+func (row sharedRow) judgeColumn(column string) {
+	isOutdated := row.first.Before != nil && row.first.Before[column] != row.ours.Before[column]
+	if !isOutdated || !row.wasReturned(column) {
+		return
 	}
-	for _, w := range serialWrites {
-		if c := w.change; c.Table == rows[0].ours.Table && c.isUpdate() {
-			serial = append(serial, execution{w.write, c.Before[column], c.Before[column], c.After[column]})
-		}
+	args, argTypes := row.write.Args()
+	o := overwrite{
+		stale: row.first.Before[column], theirs: row.theirs.After[column], current: row.ours.Before[column], written: row.ours.After[column],
+		operands: operandsOf(row.write.Text, args, argTypes), form: row.formOf(column), reread: row.wasReadAgain(column),
 	}
-	origin := originOf(overlapping, serial)
-	for _, row := range rows {
-		switch origin {
-		case staleOrigin:
-			row.markLost(column)
-		case unknownOrigin:
-			row.markDoubtful(row.doubt(column))
-		}
+	o.changesOthers = slices.ContainsFunc(row.ours.columns(), func(other string) bool {
+		return other != column && !timestamp.MatchString(row.ours.After[other])
+	})
+	if o.isLost() {
+		row.markLost(column)
+	} else {
+		row.markDoubtful(o.doubt())
 	}
 }
 
@@ -168,40 +91,27 @@ func (row sharedRow) isDirect() bool {
 	return slices.Contains(row.write.assignments().tables, row.ours.Table)
 }
 
-// mayOverwrite reports whether the write may have replaced the other side's value of a column.
-func (row sharedRow) mayOverwrite(column string) bool {
-	a, current := row.write.assignments(), row.ours.Before[column]
-	isOutdated := row.first.Before != nil && row.first.Before[column] != current
-	theirPart := row.lostStep().assignments().parts[column]
-	switch {
-	case !isOutdated || row.write.shape.deletes:
-		return false
-	case !row.isDirect():
-		return true
-	case a.parts[column] != "" && theirPart != "" && a.parts[column] != theirPart:
-		return false
-	}
-	return slices.Contains(a.replaced, column) || slices.Contains(a.merged, column) && strings.HasPrefix(current, "{")
-}
-
-// doubt returns why a write of unknown origin may be a lost update, or "" if nothing suggests one.
-func (row sharedRow) doubt(column string) doubt {
+// formOf returns how the write assigns a column.
+func (row sharedRow) formOf(column string) writeForm {
 	a, s := row.write.assignments(), row.write.shape
-	// A trigger or a cascade has no value of the client's, unlike a routine or a replaced row.
-	passesValues := len(a.overwritten) > 0 || len(s.tables) == 0 || slices.Contains(s.tables, row.ours.Table)
+	part, theirPart := a.parts[column], row.lostStep().assignments().parts[column]
 	switch {
-	case !row.wasReturned(column):
-		return ""
-	case !row.isDirect() && passesValues:
-		return indirectDoubt
+	case s.deletes, part != "" && part != theirPart:
+		return computed
+	case s.insertsValues && slices.Contains(s.tables, row.ours.Table):
+		return plain
+	case !row.isDirect() && (len(a.overwritten) > 0 || len(s.tables) == 0 || slices.Contains(s.tables, row.ours.Table)):
+		return throughCode
+	case !row.isDirect(): // a trigger or a cascade has no value of the client's
+		return computed
+	case slices.Contains(a.overwritten, column):
+		return plain
 	case slices.Contains(a.guarded, column):
-		return guardDoubt
-	case !slices.Contains(a.overwritten, column):
-		return ""
-	case row.race.reread:
-		return rereadDoubt
+		return guarded
+	case slices.Contains(a.combined, column):
+		return combined
 	}
-	return indirectDoubt
+	return computed
 }
 
 // wasReturned reports whether the victim's read names a column, or its result has changed as the column did.
@@ -215,12 +125,33 @@ func (row sharedRow) wasReturned(column string) bool {
 	return m.read.shape.returns(column) || shows(m.question.Before, row.first.Before[column]) && shows(m.question.After, row.theirs.After[column])
 }
 
+// wasReadAgain reports whether the victim may have received the other side's value before its write.
+func (row sharedRow) wasReadAgain(column string) bool {
+	r := row.race
+	return slices.ContainsFunc(r.later[:slices.Index(r.later, row.write)], func(s *step) bool {
+		// A view or a function may return the column under another name.
+		isIndirect := !s.shape.writes && !s.shape.sharesTable(row.write.shape) && coversAny(s.reads(), row.write.writes())
+		return (s.shape.returns(column) || isIndirect) && s.maySee(r.missed.write.txn)
+	})
+}
+
+// judgeWithoutValues doubts the overwrite of a column that the victim has read and the other side has
+// assigned. A real server does not show the values if a commit changes several rows without a key.
+func (row sharedRow) judgeWithoutValues() {
+	for _, column := range row.write.assignments().overwritten {
+		isShared := row.race.missed.read.shape.returns(column) && slices.Contains(row.lostStep().assignments().all, column)
+		if isShared && !row.wasReadAgain(column) {
+			row.markDoubtful(overwriteDoubt)
+		}
+	}
+}
+
 // judgeDeletion doubts a request that deletes the other side's row unseen, and inserts one with
 // another key. Nothing shows whether the new row stands for the old one.
 func (row sharedRow) judgeDeletion() {
 	inserts := func(s *step) bool { return s.shape.inserts && slices.Contains(s.shape.tables, row.ours.Table) }
-	if !row.race.reread && slices.ContainsFunc(row.race.suspects, inserts) && slices.ContainsFunc(row.theirs.columns(), row.wasReturned) {
-		row.markDoubtful(indirectDoubt)
+	if !row.race.reread && slices.ContainsFunc(row.race.later, inserts) && slices.ContainsFunc(row.theirs.columns(), row.wasReturned) {
+		row.markDoubtful(overwriteDoubt)
 	}
 }
 

@@ -28,7 +28,7 @@ func withinStatements(victim, other *Txn) (all []*race) {
 		}
 		for _, v := range valueQueries(s.Text) {
 			m := &missedWrite{read: s, write: lost, snapshot: snapshot, query: v.query}
-			all = append(all, &race{kind: LostUpdate, victim: victim, missed: m, write: s, column: v.column, suspects: []*step{s}})
+			all = append(all, &race{kind: LostUpdate, victim: victim, missed: m, write: s, column: v.column, later: []*step{s}})
 		}
 	}
 	return all
@@ -85,7 +85,7 @@ func valueQueries(sql string) (all []valueQuery) {
 			for i, column := range item.Columns {
 				x := valueOf(item, i)
 				fromRows := readsRows(x) || callsUserFunction(x)
-				if fromRows && !usesColumn(x, target, column) && !modificationStamp.MatchString(column) {
+				if fromRows && !usesColumn(x, target, column) {
 					core := &tree.SelectCore{Items: []tree.SelectItem{{X: x}}, From: from, Where: where}
 					all = append(all, valueQuery{column, withoutLocks(&tree.Select{With: with, Body: core})})
 				}

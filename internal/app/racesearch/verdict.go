@@ -91,7 +91,7 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, caveats []string, goals []r
 	v.Counts = []checker.Count{{Name: "holds", N: int64(holds)}, {Name: "contended holds", N: int64(contended)}, {Name: "overtaken holds", N: int64(overtaken)}}
 	if v.Valid == checker.OK {
 		v.Summary = fmt.Sprintf("no failing pattern, %d accepted, %d not judged and %d others; %s, of which %d met another connection; "+
-			"exempt are columns like updated_at, and races inside one function call", accepted, len(unjudged), tolerated, checker.Plural(holds, "hold"), contended)
+			"exempt are races inside one function call", accepted, len(unjudged), tolerated, checker.Plural(holds, "hold"), contended)
 		if len(unjudged) > 0 {
 			v.Summary += "; it does not cover the " + unjudged[0]
 		}
