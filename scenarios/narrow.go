@@ -71,14 +71,6 @@ func (c *section) IsIncidental(p env.Probe) bool {
 	return isOneSession && !strings.HasPrefix(string(p), search.RuleProbePrefix) && !strings.HasPrefix(string(p), exec.OperatorProbePrefix)
 }
 
-// RaiseContention directs more of the operations at fewer keys.
-func (c *section) RaiseContention() {
-	if w := &c.Workload; w.reads("hot-percent") && w.Hot > 0 {
-		w.Hot = max(min(w.Hot, 2), w.Hot/2)
-		w.HotPercent += (100 - w.HotPercent) / 2
-	}
-}
-
 // StopEarly sets Pace.StopEarly.
 func (c *section) StopEarly() {
 	p := c.pace()

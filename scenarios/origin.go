@@ -65,16 +65,6 @@ func (c *section) setScriptSeeds(seed int64) {
 	c.Workload.Pgbench.Schedule = scripts.FormatSchedule(starts)
 }
 
-// minHastenedThink keeps clients from running in a closed loop, which multiplies the cost of a run.
-const minHastenedThink = Duration(10 * time.Millisecond)
-
-// HastenClients shortens the pauses of clients, which makes the races of a kept run more frequent.
-func (c *section) HastenClients() {
-	if think := c.Workload.Think / 4; think >= minHastenedThink {
-		c.Workload.Think = think
-	}
-}
-
 // RetimeWorkload replaces each time in the schedule of scripts by the result of moved.
 func (c *section) RetimeWorkload(moved func(time.Duration) time.Duration) {
 	p := c.Workload.Pgbench.params()

@@ -151,7 +151,7 @@ func (o *Outcome) addAims(origin *spec.Origin) {
 	}
 	for _, f := range o.Faults {
 		if f.Count > 0 && f.Start <= end {
-			aimed := trail.AtRoles(trail.AtProbe(f.Fault, f.Start, nil), f.Start, o.Topology, nil)
+			aimed := trail.AtRoles(trail.AtProbe(f.Fault, f.Start), f.Start, o.Topology)
 			origin.Aimed = append(origin.Aimed, aimed.String())
 		}
 	}

@@ -45,7 +45,7 @@ func TestTimesFollowThePace(t *testing.T) {
 		t.Error("a tenth changes the times")
 	}
 	r, _ := newRetiming(former, spec.Pace{Ready: 3 * second, Interval: 2 * second})
-	s := newTestRewriter(t, true).stoppedAt(10 * time.Second)
+	s := (&toy{}).scenario(t, "duration = '40s'\nfaults.to = '30s'").stoppedAt(10 * time.Second)
 	s.spec.Faults.Plan = []string{"at T+500ms pause n1 for 1ms", "at T+6s crash n1 for 100ms times=2 every=1s"}
 	s = s.retimed(r)
 	const want = "at T+1.500s pause n1 for 1ms\nat T+13.000s crash n1 for 100ms times=2 every=4s\n"

@@ -2,7 +2,6 @@ package recheck
 
 import (
 	"cmp"
-	"math/rand/v2"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -20,12 +19,8 @@ const maxMisses = 6
 // narrowedRuns is the number of runs of each narrowed form. One failure among them makes shrinking unnecessary.
 const narrowedRuns = 2
 
-var (
-	// caseLeads are the times before a violation whose cases the candidates repeat.
-	caseLeads = []time.Duration{time.Second / 4, time.Second / 2, time.Second, 2 * time.Second, 4 * time.Second, time.Minute}
-	// leadLengths are the times before a violation whose faults the candidates repeat.
-	leadLengths = []time.Duration{time.Second, 3 * time.Second, 9 * time.Second}
-)
+// caseLeads are the times before a violation whose cases the candidates repeat.
+var caseLeads = []time.Duration{0, time.Second / 4, time.Second / 2, time.Second, 2 * time.Second, 4 * time.Second, time.Minute}
 
 // Candidates implements Subject. A shrunk or narrowed run may fail on fewer seeds than the whole one, so all compete.
 func (s *scenario) Candidates(failing *Trial, fails func(*Trial) bool, b Budget) (all []Subject) {
@@ -35,19 +30,9 @@ func (s *scenario) Candidates(failing *Trial, fails func(*Trial) bool, b Budget)
 	s = new(*s)
 	s.isSafety = failing.Result.Exit == run.ExitSafety // an earlier release may not have recorded it
 	failing.Subject = s
-	rng, whole := rand.New(rand.NewPCG(s.spec.Seed, 0)), s.general(false)
-	add := func(base *scenario, example *Trial, steps ...func(*rewriter)) {
-		c, _ := base.rewritten(rng, example, steps...).(*scenario)
-		if c != nil && !slices.ContainsFunc(all, func(other Subject) bool { return c.equals(other.(*scenario)) }) {
-			all = append(all, c)
-		}
-	}
+	whole := s.general(false)
 	if failing.details.narrow(s.spec.Clone(), 0) {
-		add(whole, failing, (*rewriter).narrow, (*rewriter).dropFaults, (*rewriter).halve, (*rewriter).halve)
-		add(whole, failing, (*rewriter).narrow)
-		for _, lead := range caseLeads {
-			add(whole, failing, func(w *rewriter) { w.narrowAt(lead) }, (*rewriter).dropFaults, (*rewriter).halve, (*rewriter).halve)
-		}
+		all = whole.narrowedForms(failing.details)
 		// If the workload injects the cause itself, shrinking the plan gains little.
 		whole.isFallback = len(s.spec.Faults.Plan) == 0 || anyFails(all, fails, b)
 		if whole.isFallback {
@@ -65,22 +50,29 @@ func (s *scenario) Candidates(failing *Trial, fails func(*Trial) bool, b Budget)
 		all = append(all, aligned)
 	}
 	all = append(all, least)
-	add(least, small, (*rewriter).aimAll)
-	add(least, small, (*rewriter).lengthen, (*rewriter).hasten, (*rewriter).addClients)
-	add(least, small, (*rewriter).aimAll, (*rewriter).lengthen, (*rewriter).hasten, (*rewriter).repeatAll)
-	for _, length := range least.leads(small.details) {
-		concentrate := func(w *rewriter) { w.concentrateOn(length) }
-		add(least, small, concentrate)
-		add(least, small, concentrate, (*rewriter).hasten, (*rewriter).contend, (*rewriter).forcePaths)
-		add(least, small, func(w *rewriter) { w.keepRecent(length) }, (*rewriter).hasten)
-	}
-	for _, wait := range least.suspectWaits(rng, small.details) {
-		add(least, small, func(w *rewriter) { w.holdAt(wait) })
-	}
 	if cut != failing {
 		all = append(all, cut.Subject.(*scenario).general(false))
 	}
 	return append(all, whole)
+}
+
+// narrowedForms returns the different forms that repeat one case of an example: without faults for each
+// of caseLeads, and with them for the case at the violation.
+func (s *scenario) narrowedForms(example *runDetails) (all []Subject) {
+	add := func(edit func(*scenario)) {
+		form := s.edited(edit)
+		if form != nil && !slices.ContainsFunc(all, func(other Subject) bool { return form.equals(other.(*scenario)) }) {
+			all = append(all, form)
+		}
+	}
+	for _, lead := range caseLeads {
+		add(func(form *scenario) {
+			form.narrow(example, lead)
+			form.runAlone()
+		})
+	}
+	add(func(form *scenario) { form.narrow(example, 0) })
+	return all
 }
 
 // anyFails reports whether one of the subjects has the failure in one of a few runs.

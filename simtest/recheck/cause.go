@@ -19,17 +19,7 @@ const (
 	// minControls and maxControls limit the forks at the first event with which a symptom is compared. With
 	// fewer, a second bug could be absent from them and yet latent in the failing run more than once in 100.
 	minControls, maxControls = 36, 72
-	// stageLead is how long before the cause of a failure the faults may have prepared it.
-	stageLead = time.Second
 )
-
-// cause is what the forks of a failing run show.
-type cause struct {
-	// lead is how long before the violation it was still unlikely, or 0 if that is unknown.
-	lead time.Duration
-	// symptoms are the other signatures with which the same cause can end a run.
-	symptoms []string
-}
 
 // forker runs other futures of a failing trial.
 type forker struct {
@@ -53,29 +43,29 @@ func (f *futures) isDoomed() bool {
 	return f.Event > 1 && f.Total >= futuresPerPoint && 4*(f.Failed+f.Other) >= 3*f.Total
 }
 
-// findCause forks the failing run of a scenario, as -explain does. It skips a workload of separate cases,
-// which is narrowed to the failing one instead.
-func findCause(failing *Trial, failure *spec.Origin, b Budget) (c cause) {
+// findSymptoms returns the other signatures with which the cause of a failure can end a run. It forks
+// the failing run of a scenario, as -explain does. It skips a workload of separate cases, which is
+// narrowed to the failing one instead.
+func findSymptoms(failing *Trial, failure *spec.Origin, b Budget) []string {
 	s, isScenario := failing.Subject.(*scenario)
 	canFork := isScenario && failing.details != nil
 	if !canFork || !b.hasTime() || failing.details.narrow(s.spec.Clone(), 0) {
-		return c
+		return nil
 	}
 	failing = cutShort(failing, func(t *Trial) bool { return t.Result.FailsLike(failure) })
 	last := failing.details.violationEvent()
 	if last <= 1 {
-		return c
+		return nil
 	}
 	f := &forker{failing: failing, failure: failure, budget: b.share(40), futures: map[uint64]*futures{}}
 	search := &decisive.Search{WrongAt: last, Last: last, Exact: true, Measure: func(event uint64) report.CurvePoint {
 		return f.fork(event, futuresPerPoint).CurvePoint
 	}}
-	if w, found := search.Run(); found && w.From > 1 {
-		c.lead = failing.details.violatedAt - failing.details.timeOf(w.From)
-		f.budget = b // the lead is a hint, but half a comparison of symptoms is of no use
-		c.symptoms = f.symptoms()
+	if w, found := search.Run(); !found || w.From <= 1 {
+		return nil
 	}
-	return c
+	f.budget = b // half a comparison of symptoms is of no use
+	return f.symptoms()
 }
 
 // fork adds n futures at an event, or fewer if the time ends.
@@ -133,13 +123,4 @@ func (f *forker) symptoms() (signatures []string) {
 		}
 	}
 	return signatures
-}
-
-// leads returns times before the last fault of an example that may contain the faults which it needed.
-func (s *scenario) leads(example *runDetails) []time.Duration {
-	if s.causeLead == 0 {
-		return leadLengths
-	}
-	afterFaults := max(0, example.violatedAt-time.Duration(s.spec.Faults.To))
-	return append([]time.Duration{max(0, s.causeLead-afterFaults) + stageLead}, leadLengths...)
 }

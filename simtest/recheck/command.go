@@ -30,8 +30,8 @@ exit codes: 0 gone, 3 or 4 still there or another violation, 6 cannot tell, 1 in
 
 const keepUsage = `usage: %s keep [flags] RUN
 
-Turns a failing run into one small file for recheck and simtest.Replay. It shrinks the run, rewrites it
-to fail on many seeds, and records how often it and its original scenario fail. Use the build that fails.
+Turns a failing run into one small file for recheck and simtest.Replay. It shrinks the run, and records
+how often it and its original scenario fail. Use the build that fails.
 
 exit codes: 0 kept, 6 the failure did not occur, or too seldom for a rate, 1 internal error, 2 usage
 `

@@ -17,11 +17,9 @@
 // Keep first forks the run, to learn when its failure was decided (cause.go). From there on the run is
 // doomed: most forks have a violation. Their signatures count as the failure if earlier forks lack them.
 //
-// It stops the run soon after a safety violation if the check allows that, and shrinks it. It then
-// derives a fixed list of forms (candidates.go). They repeat the faults that preceded the violation
-// (concentrate.go), or hold tasks where they waited before it (amplify.go). Keep chooses the form that
-// fails most often for its cost (choose.go). That form's counts are biased by the selection, so its rate
-// is measured on other seeds.
+// It stops the run soon after a safety violation if the check allows that, and shrinks it (candidates.go).
+// Of the shrunk, the stopped and the whole run, it chooses the form that fails most often for its cost
+// (choose.go). That form's counts are biased by the selection, so its rate is measured on other seeds.
 //
 // A workload that consists of separate cases is narrowed instead of shrunk: to the text of the SQL
 // comparison that failed, to a recording of its statements, or to the choices of the failing round
@@ -49,6 +47,6 @@
 // may give up on exactly the histories that violate it. Runs without a verdict must therefore be too few
 // for the failures at a Clopper-Pearson lower bound on the former rate.
 //
-// Only runs with fresh seeds count. Forks of the stored seed and rewritten plans help to find the
+// Only runs with fresh seeds count. Forks of the stored seed and aimed plans help to find the
 // failure, but their rate is unknown, and may rest on draws that the next change replaces.
 package recheck

@@ -10,9 +10,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/nemesis"
 	"simulacrum/simtest/harness"
-	"simulacrum/simtest/internal/aim"
 	"simulacrum/simtest/spec"
 )
 
@@ -66,86 +64,46 @@ func TestCandidatesRangeFromTheSmallestFormToTheWholeRun(t *testing.T) {
 	}
 }
 
-func TestRewritesStayWithinWhatTheFailureAllows(t *testing.T) {
-	type steps = []func(*rewriter)
-	hasten, contend, addClients, lengthen := (*rewriter).hasten, (*rewriter).contend, (*rewriter).addClients, (*rewriter).lengthen
-	halve, narrow, repeat, aim := (*rewriter).halve, (*rewriter).narrow, (*rewriter).repeatAll, (*rewriter).aimAll
-	liveness, cut := func(w *rewriter) { w.isSafety = false }, func(w *rewriter) { w.until = 8 * time.Second }
-	concentrate := func(w *rewriter) { w.concentrateOn(3 * time.Second) }
+func TestNarrowedFormsStayWithinWhatTheFailureAllows(t *testing.T) {
 	for _, c := range []struct {
-		name, text string
-		steps      steps
-		want       []string
+		name, text  string
+		isSafety    bool
+		alone, last []string // parts of the first and the last form
 	}{
-		{"more load", plan(crash), steps{hasten, contend, addClients}, []string{`["hasten", "contend"]`, "clients = 2", `expect = "safe"`, "100ms drawn"}},
-		{"no more load for liveness", "", steps{liveness, hasten, contend, addClients}, []string{"none"}},
-		{"at most thrice the size", "", steps{addClients, addClients, lengthen, lengthen, lengthen}, []string{"clients = 2", `duration = "45s"`, "until 0s"}},
-		{"half of the faults' time", plan(crash), steps{halve}, []string{`duration = "11s"`, `from = "2s"`, "until 0s", "stop early"}},
-		{"half without faults", "", steps{halve}, []string{`duration = "10s"`, `from = "0s"`}},
-		{"a narrowed run is whole", "", steps{cut, narrow}, []string{`case = "failing"`, "until 0s"}},
-		{"rounds", plan(crash), steps{concentrate}, []string{"times=", "until 0s"}},
-		{"no rounds without faults", "", steps{concentrate}, []string{"none"}},
-		{"a clock fault stays", plan("at T+3s clock-step n1 by=100ms"), steps{repeat}, []string{"none"}},
-		{"aimed at a role", plan(crash), steps{aim}, []string{"crash role:leader"}},
-		{"no aim after the violation", plan("at T+9s crash n1 for 100ms"), steps{aim}, []string{"none"}},
-		{"an objective", "slo.availability = '90%'", steps{hasten}, []string{"none"}},
-		{"a session", "session = true", steps{hasten}, []string{"none"}},
+		{"safety", plan(crash), true, []string{`case = "failing"`, "!crash", `duration = "5s"`, `from = "0s"`, "stop early", "until 0s"},
+			[]string{`case = "failing"`, "100ms drawn", `duration = "20s"`, `expect = "safe"`}},
+		{"liveness", plan(crash), false, []string{"!crash", `duration = "20s"`, "!stop early"}, []string{`expect = "available"`}},
+		{"an objective", "slo.availability = '90%'", true, nil, nil},
+		{"a session", "session = true", true, nil, nil},
 	} {
-		s := (&toy{check: failsAt(5 * time.Second), hasCases: true}).scenario(t, c.text)
 		t.Run(c.name, func(t *testing.T) {
-			expectParts(t, textOf(s.rewritten(newRand(), replay(t, s), c.steps...)), c.want...)
+			s := (&toy{check: failsAt(5 * time.Second), hasCases: true}).scenario(t, c.text).stoppedAt(8 * time.Second)
+			s.isSafety = c.isSafety
+			forms := s.narrowedForms(replay(t, s).details)
+			if (len(forms) == 0) != (c.alone == nil) {
+				t.Fatalf("there are %d forms", len(forms))
+			}
+			if len(forms) > 0 {
+				expectParts(t, textOf(forms[0]), c.alone...)
+				expectParts(t, textOf(forms[len(forms)-1]), c.last...)
+			}
 		})
 	}
-	s := (&toy{}).scenario(t, plan(crash))
-	s.isSafety = false
-	expectParts(t, textOf(s.rewritten(newRand(), replay(t, s), repeat)), "times=", `expect = "available"`)
 }
 
-func TestFaultsRecurAsTheirKindAllows(t *testing.T) {
-	// The fault window is from T+4s to T+30s.
-	inRounds := func(w *rewriter, f *nemesis.Fault) { *f = w.inRounds(*f, 10*time.Second, 2*time.Second) }
-	throughout := (*rewriter).recurThroughout
-	for _, c := range []struct {
-		edit        func(*rewriter, *nemesis.Fault)
-		fault, want string
-	}{
-		{inRounds, "at T+5s crash n1 for 1s", "at T+10.000s crash n1 for 1s times=11 every=2s"},
-		{inRounds, `at probe "p" n1 #7 crash for 1s`, "#1 after T+9.000s"},
-		{inRounds, "at T+5s crash n1 for 100ms times=2 every=1s", "times=21 every=1s"},
-		{inRounds, "at T+5s crash n1 for 5s times=2 every=6s", "for 5s times=4 every=6s"},
-		{inRounds, "at T+5s buggify all for 5s path=p", "for 20s path=p"},
-		{inRounds, "at T+5s clock-step n1 by=1s", "!times"},
-		{throughout, "at T+25s crash n1 for 9s", "for 9s"},
-		{throughout, `at probe "p" n1 #7 crash for 1s`, "#1 after T+4.000s"},
-		{throughout, "at T+25s buggify all for 1s path=p", "at T+25.000s"},
-	} {
-		f, err := nemesis.Parse(c.fault)
-		if err != nil {
-			t.Fatal(err)
-		}
-		c.edit(newTestRewriter(t, true), &f)
-		expectParts(t, f.String(), c.want)
-	}
-}
+// caseLog is a narrowed workload.
+type caseLog struct{ harness.Reporter }
 
-func TestHoldAtAWaitOnARangeAppliesToAnyRange(t *testing.T) {
-	for _, onRange := range []bool{false, true} {
-		w := newTestRewriter(t, true)
-		w.stored.Bounds = func() nemesis.Bounds { return nemesis.Bounds{Hooks: true} }
-		w.stored.Scenario.Faults.Probes, w.stored.Plan.Faults[0].Drawn = true, true
-		w.holdAt(aim.Wait{Name: "sync", OnRange: onRange})
-		if strings.Contains(w.plan.String(), "on any") != onRange {
-			t.Errorf("on a range %t: the plan is\n%s", onRange, w.plan)
-		}
-	}
-}
+func (c *caseLog) NarrowWorkload(*spec.Scenario, time.Duration, time.Duration) bool { return true }
 
-// Guided runs and rewrites choose at random, and each choice must occur.
+func (c *caseLog) PinsReached() []string { return []string{"half of it"} }
+
+// Guided runs choose at random, and each choice must occur.
 func TestVariationsAreDrawn(t *testing.T) {
 	const draws = 32
 	s := (&toy{check: failsAt(5 * time.Second)}).scenario(t, plan(crash, "at T+6s buggify all for 1s path=p"))
 	guide := &search{Case: &Case{Subject: s, Origin: &spec.Origin{Aimed: []string{pause}, Guide: []string{"role: leader"}}}, replay: replay(t, s), rng: newRand()}
-	var guided, rewritten []string
+	var guided []string
 	for range draws {
 		form, _ := guide.guided(2)
 		f := form.(*scenario).spec.Faults
@@ -153,13 +111,8 @@ func TestVariationsAreDrawn(t *testing.T) {
 		if len(f.Forks) > 0 && f.Forks[0].At > 4*time.Second {
 			t.Errorf("a mutation forks at %v, after the restart that reached the guide's probe", f.Forks[0].At)
 		}
-		w := &rewriter{scenario: s, rng: guide.rng, example: guide.replay.details, plan: s.spec.Plan()}
-		w.aimAll()
-		w.forcePaths()
-		rewritten = append(rewritten, w.plan.String())
 	}
-	expectParts(t, strings.Join(guided, "\n"), "1 forks", "pause n1 for 100ms drawn", "pause n1 for 100ms times=")
-	expectParts(t, strings.Join(rewritten, ""), "at T+3.000s crash", `at probe "writes"`, "for 1s path=p\n", "rate=")
+	expectParts(t, strings.Join(guided, "\n"), "1 forks", "pause n1 for 100ms drawn")
 }
 
 func TestOnlyTheStoredSeedKeepsItsForks(t *testing.T) {

@@ -62,14 +62,9 @@ func keep(c *Case, b Budget) (*kept, error) {
 // reduce returns the form of a failing run that fails most often for its cost. It adds the symptoms, and
 // that form's rate and pace, to failure.
 func reduce(found *Trial, failure *spec.Origin, b Budget) (*kept, error) {
-	cause := findCause(found, failure, b.modestShare(25, usualForking))
+	symptoms := findSymptoms(found, failure, b.modestShare(25, usualForking))
 	stored := *failure
-	failure.Signatures = slices.Concat(failure.Signatures, cause.symptoms)
-	if s, isScenario := found.Subject.(*scenario); isScenario {
-		s = new(*s) // subjects are immutable, and the case may share this one
-		s.causeLead = cause.lead
-		found.Subject = s
-	}
+	failure.Signatures = slices.Concat(failure.Signatures, symptoms)
 	fails := func(t *Trial) bool { return t.Result.FailsLike(failure) }
 	forms := found.Subject.Candidates(found, fails, b.modestShare(25, usualShrinking))
 	best := choose(forms, failure, b.share(60))
@@ -84,7 +79,7 @@ func reduce(found *Trial, failure *spec.Origin, b Budget) (*kept, error) {
 		return nil, err
 	}
 	failure.Rate = m.rate
-	k := &kept{example: m.example, failure: failure, symptoms: cause.symptoms, others: m.others}
+	k := &kept{example: m.example, failure: failure, symptoms: symptoms, others: m.others}
 	if !slices.ContainsFunc(m.failures, func(r *run.Result) bool { return r.FailsLike(&stored) }) {
 		k.dropSymptoms(m.rate)
 	}

@@ -133,20 +133,18 @@ func latentFailure(t *testing.T, before, after string) *Trial {
 func TestSymptomIsASignatureThatOnlyTheFuturesOfTheCauseHave(t *testing.T) {
 	for _, c := range []struct {
 		name, before, after string
-		hasLead             bool
 		symptoms            []string
 	}{
-		{"two symptoms", ".", "FX", true, []string{"safety violation: a: X"}},
-		{"a second bug", "........X", "FX", true, nil},
-		{"too rare to compare", ".", once("X", "F"), true, nil},
-		{"the failure does not recur", ".", "X", true, nil},
-		{"not doomed", ".", "F.X.", true, nil},
-		{"every fork fails", "F", "F", false, nil},
+		{"two symptoms", ".", "FX", []string{"safety violation: a: X"}},
+		{"a second bug", "........X", "FX", nil},
+		{"too rare to compare", ".", once("X", "F"), nil},
+		{"the failure does not recur", ".", "X", nil},
+		{"not doomed", ".", "F.X.", nil},
+		{"every fork fails", "F", "F", nil},
 	} {
 		failing := latentFailure(t, c.before, c.after)
-		got := findCause(failing, originOf(failing), WallBudget(time.Hour))
-		if (got.lead > 2*time.Second) != c.hasLead || !slices.Equal(got.symptoms, c.symptoms) {
-			t.Errorf("%s: the lead is %v, and the symptoms are %q", c.name, got.lead, got.symptoms)
+		if got := findSymptoms(failing, originOf(failing), WallBudget(time.Hour)); !slices.Equal(got, c.symptoms) {
+			t.Errorf("%s: the symptoms are %q", c.name, got)
 		}
 	}
 }

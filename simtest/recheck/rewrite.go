@@ -2,27 +2,18 @@ package recheck
 
 import (
 	"cmp"
-	"math"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
-	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/internal/aim"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )
 
-const (
-	// maxGrowth limits the clients and the duration of a rewrite to a multiple of those of the stored run.
-	maxGrowth = 3
-	// maxRepeats is how often repeat makes a fault recur at most.
-	maxRepeats = 32
-	// minDuration is the length below which a run is mostly its start and its final checks.
-	minDuration = 2 * time.Second
-)
+// minDuration is the length below which a run is mostly its start and its final checks.
+const minDuration = 2 * time.Second
 
 // workloadSection is implemented by a spec.Section whose workload can be rewritten.
 type workloadSection interface {
@@ -34,12 +25,8 @@ type workloadSection interface {
 	ReseedWorkload(seed uint64)
 	// RetimeWorkload moves the times of those requests.
 	RetimeWorkload(moved func(time.Duration) time.Duration)
-	// HastenClients shortens the pauses of clients.
-	HastenClients()
 	// StopEarly ends a run as soon as the system has recovered after the fault window.
 	StopEarly()
-	// RaiseContention makes clients conflict more often.
-	RaiseContention()
 	// IsNarrowed reports whether a narrower has pinned a part of the workload.
 	IsNarrowed() bool
 	// IsIncidental reports whether the narrowed workload has no need for a probe, whatever it reaches.
@@ -55,158 +42,55 @@ type narrower interface {
 	PinsReached() []string
 }
 
-// rewriter changes a copy of a scenario.
-type rewriter struct {
-	*scenario
-	rng     *rand.Rand
-	example *runDetails
-	plan    *nemesis.Plan
-}
-
 func (s *scenario) isNarrowed() bool {
 	section := spec.SectionOf[workloadSection](s.spec)
 	return section != nil && section.IsNarrowed()
 }
 
-// rewritten returns the scenario after some steps, or nil if it is invalid or unchanged.
-func (s *scenario) rewritten(rng *rand.Rand, example *Trial, steps ...func(*rewriter)) Subject {
+// edited returns a changed copy, or nil if that is invalid or unchanged. An objective is stated for the
+// written load and faults, and a recording has its own, so neither is edited.
+func (s *scenario) edited(edit func(*scenario)) *scenario {
 	if s.spec.SLO != nil || s.spec.ReplaysSession() {
 		return nil
 	}
-	w := &rewriter{scenario: s.with(func(*spec.Scenario) {}), rng: rng, example: example.details, plan: s.spec.Plan()}
-	w.isFallback = false
-	for _, step := range steps {
-		step(w)
-	}
-	w.plan.Sort()
-	w.spec.Faults.Plan = spec.PlanLines(w.plan)
-	if w.equals(s) {
+	e := s.with(func(*spec.Scenario) {})
+	e.isFallback = false
+	edit(e)
+	if e.equals(s) {
 		return nil
 	}
-	for i, f := range w.plan.Faults { // a written fault that misses its target would make the run vacuous
-		w.plan.Faults[i].Drawn = f.Drawn || aim.CanVary(f) && f.CanBeDrawn()
+	plan := e.spec.Plan()
+	plan.Sort()
+	for i, f := range plan.Faults { // a written fault that misses its target would make the run vacuous
+		plan.Faults[i].Drawn = f.Drawn || aim.CanVary(f) && f.CanBeDrawn()
 	}
-	w.spec.Faults.Plan, w.spec.Faults.MarksDrawn = spec.PlanLines(w.plan), true
+	e.spec.Faults.Plan, e.spec.Faults.MarksDrawn = spec.PlanLines(plan), true
 	if s.isSafety {
-		w.spec.Faults.Expect = spec.ExpectSafe
+		e.spec.Faults.Expect = spec.ExpectSafe
 	}
-	if _, err := w.spec.Validate(); err != nil {
+	if _, err := e.spec.Validate(); err != nil {
 		return nil
 	}
-	return w.scenario
+	return e
 }
 
-// changeAll applies an edit to each fault that may vary, unless the result is invalid.
-func (w *rewriter) changeAll(edit func(*nemesis.Fault)) {
-	for i, f := range w.plan.Faults {
-		edit(&f)
-		if aim.CanVary(f) && f.Validate() == nil {
-			w.plan.Faults[i] = f
-		}
-	}
-}
-
-func (w *rewriter) aimAll()    { w.changeAll(w.aim) }
-func (w *rewriter) repeatAll() { w.changeAll(w.repeat) }
-
-// aim directs a fault at the roles that it hit in the example, and half of the time at a probe too.
-func (w *rewriter) aim(f *nemesis.Fault) {
-	report, ok := w.example.reportOf(*f)
-	if !ok {
-		return
-	}
-	if f.At.Probe != "" || w.rng.IntN(2) == 0 {
-		*f = w.example.trail.AtProbe(*f, report.Start, w.rng)
-	}
-	*f = w.example.trail.AtRoles(*f, report.Start, w.example.outcome.Topology, w.rng)
-}
-
-// repeat makes a fault recur until the fault window ends.
-func (w *rewriter) repeat(f *nemesis.Fault) {
-	f.Every = cmp.Or(f.Every, f.For+w.scaled(time.Second))
-	left := time.Duration(w.spec.Faults.To) - f.EarliestStart()
-	f.Times = max(f.Times, min(maxRepeats, int(left/f.Every)+1))
-}
-
-// scaled returns a duration between a quarter of d and four times d.
-func (w *rewriter) scaled(d time.Duration) time.Duration {
-	low := d << w.rng.IntN(4) / 4
-	return max(time.Millisecond, (low + time.Duration(w.rng.Int64N(int64(low)+1))).Round(time.Millisecond))
-}
-
-// lengthen extends the run and its fault window by half.
-func (w *rewriter) lengthen() {
-	more := spec.Duration(max(time.Second, (time.Duration(w.spec.Duration) / 2).Round(time.Second)))
-	if w.spec.Duration+more <= maxGrowth*w.stored.Scenario.Duration {
-		w.spec.Duration += more
-		w.spec.Faults.To += more
-		w.moveEnd(time.Duration(more))
-	}
-}
-
-func (w *rewriter) addClients() {
-	if w.isSafety && 2*w.spec.Topology.Clients() <= maxGrowth*w.stored.Scenario.Topology.Clients() {
-		for i := range w.spec.Topology.Regions {
-			w.spec.Topology.Regions[i].Clients *= 2
-		}
-	}
-}
-
-func (w *rewriter) hasten() {
-	if section := spec.SectionOf[workloadSection](w.spec); section != nil && w.isSafety {
-		section.HastenClients()
-	}
-}
-
-func (w *rewriter) contend() {
-	if section := spec.SectionOf[workloadSection](w.spec); section != nil && w.isSafety {
-		section.RaiseContention()
-	}
-}
-
-func (w *rewriter) narrow() { w.narrowAt(0) }
-
-// narrowAt restricts the workload to the case that the example ran at the given time before its
+// narrow restricts the workload to the case that an example ran at the given time before its
 // violation, which may remove the faults. A check can notice the damage of an earlier case.
-func (w *rewriter) narrowAt(lead time.Duration) {
-	w.spec.Faults.Plan = spec.PlanLines(w.plan)
-	if w.example.narrow(w.spec, lead) {
-		w.until = 0 // see canBeCut
+func (s *scenario) narrow(example *runDetails, lead time.Duration) {
+	if example.narrow(s.spec, lead) {
+		s.until = 0 // see canBeCut
 	}
-	w.plan = w.spec.Plan()
 }
 
-// dropFaults removes the whole plan.
-func (w *rewriter) dropFaults() { w.plan.Faults = nil }
-
-// halve removes the second half of the time from the start of the faults on. Checks of liveness need
-// their time, so it applies only to safety violations.
-func (w *rewriter) halve() {
-	faults, start := &w.spec.Faults, spec.Duration(0)
-	if len(w.plan.Faults) > 0 {
-		start = faults.From
-	}
-	end := (time.Duration(start) + min(time.Duration(w.spec.Duration), cmp.Or(w.until, math.MaxInt64))) / 2
-	end = end.Round(time.Second)
-	if !w.isSafety || end < time.Duration(start)+minDuration {
-		return
-	}
-	if w.until > 0 {
-		w.until = end
-	}
-	w.spec.Duration = spec.Duration(end)
-	faults.To = min(faults.To, w.spec.Duration)
-	if len(w.plan.Faults) == 0 { // the window then only sets the time before which the run does not stop
-		faults.From, faults.To = 0, w.spec.Duration
-	}
-	w.stopEarly()
-	w.plan.Faults = slices.DeleteFunc(w.plan.Faults, func(f nemesis.Fault) bool { return f.EarliestStart() >= end })
-}
-
-// moveEnd changes the time at which runs stop, if there is one.
-func (w *rewriter) moveEnd(by time.Duration) {
-	if w.until > 0 {
-		w.until += by
+// runAlone removes the faults of a narrowed workload. One case then needs only a quarter of the time,
+// unless a check of liveness has failed.
+func (s *scenario) runAlone() {
+	s.spec.Faults.Plan = nil
+	short := spec.Duration(max(minDuration, time.Duration(s.spec.Duration/4).Round(time.Second)))
+	if s.isSafety && short < s.spec.Duration {
+		// Without faults, their window only sets the time before which the run does not stop.
+		s.spec.Duration, s.spec.Faults.From, s.spec.Faults.To = short, 0, short
+		s.stopEarly()
 	}
 }
 
@@ -217,27 +101,12 @@ func (s *scenario) stopEarly() {
 	}
 }
 
-// forcePaths makes some of the plan's buggified paths be taken at half of their visits. By default
-// that share falls as the visits add up.
-func (w *rewriter) forcePaths() {
-	w.changeAll(func(f *nemesis.Fault) {
-		if f.Kind == nemesis.Buggify && w.isSafety && w.rng.IntN(2) == 0 {
-			f.Rate = max(f.Rate, int64(spec.Whole)/2)
-		}
-	})
-}
-
-// withAimedPlan returns the scenario with the aimed faults of its origin, or nil if there are none.
-func (s *scenario) withAimedPlan(rng *rand.Rand, o *spec.Origin) Subject {
+// withAimedPlan returns the scenario with the aimed faults of its origin, or else s. o may be nil.
+func (s *scenario) withAimedPlan(o *spec.Origin) *scenario {
 	if o == nil || len(o.Aimed) == 0 {
-		return nil
+		return s
 	}
-	return s.rewritten(rng, &Trial{}, func(w *rewriter) {
-		w.plan, _ = nemesis.ParsePlan(strings.Join(o.Aimed, "\n")) // the origin is valid
-		if rng.IntN(2) == 0 {
-			w.repeatAll()
-		}
-	})
+	return cmp.Or(s.edited(func(e *scenario) { e.spec.Faults.Plan = slices.Clone(o.Aimed) }), s)
 }
 
 // mutated returns a trial's scenario after one mutation of -search. The mutation aims at a visit of a

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
@@ -28,8 +27,6 @@ type scenario struct {
 	// until is the time at which runs stop, or 0. The time after the faults is most of a whole run, and
 	// few safety checks need it.
 	until time.Duration
-	// causeLead is how long before the stored violation its cause occurred, or 0 if that is unknown.
-	causeLead time.Duration
 	// isFallback is set for a whole workload that competes with its narrowed forms.
 	isFallback bool
 	// scripts is the folder of its scripts, and scriptsChanged is set if they differ from those that failed.
@@ -41,7 +38,6 @@ type scenario struct {
 type runDetails struct {
 	outcome *harness.Outcome
 	trail   *aim.Trail
-	waits   *aim.Waits
 	reached circumstances // the probes and the orders
 	// violatedAt is the time of the first violation, or else the end of the run.
 	violatedAt time.Duration
@@ -115,9 +111,9 @@ func (s *scenario) runUntil(seed uint64, until time.Duration) (*Trial, error) {
 	return &Trial{Subject: s, Result: result, details: details.Load()}, err
 }
 
-// observe executes a run that has been started, and records what rewrites and a stored copy need.
+// observe executes a run that has been started, and records what mutations and a stored copy need.
 func (s *scenario) observe(r *harness.Run, q run.Request) (*runDetails, *run.Result) {
-	d := &runDetails{trail: aim.Record(r.Sim, s.stored.TriggerProbes()), waits: aim.RecordWaits(r.Sim), reached: circumstances{}}
+	d := &runDetails{trail: aim.Record(r.Sim, s.stored.TriggerProbes()), reached: circumstances{}}
 	first := map[env.Probe]sim.Time{}
 	r.Sim.OnProbe(func(_ *sim.Proc, probe env.Probe, count int64) {
 		if count == 1 && first[probe] == 0 {
@@ -219,7 +215,6 @@ func KeptOrigin(own, failure *spec.Origin) *spec.Origin {
 	}
 	o.Signatures, o.Rate = failure.Signatures, failure.Rate
 	o.Original, o.Pace = failure.Original, failure.Pace
-	o.Aimed = nil // the plan itself has been aimed
 	return &o
 }
 
@@ -241,17 +236,6 @@ func relativePath(dir, path string) string {
 func (d *runDetails) narrow(s *spec.Scenario, lead time.Duration) bool {
 	n, ok := d.outcome.Reporter.(narrower)
 	return ok && checker.Worst(d.outcome.Verdicts...) == checker.Violation && n.NarrowWorkload(s, d.violatedAt, lead)
-}
-
-// reportOf returns the report of a fault, and whether it had an effect before the violation.
-func (d *runDetails) reportOf(f nemesis.Fault) (nemesis.Report, bool) {
-	line := f.Unmarked().String()
-	for _, report := range d.outcome.Faults {
-		if report.Fault.Unmarked().String() == line {
-			return report, report.Count > 0 && report.Start <= d.violatedAt
-		}
-	}
-	return nemesis.Report{}, false
 }
 
 // guideVisits returns the last visit of each probe of an origin's guide. d and o may be nil.

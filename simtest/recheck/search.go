@@ -151,5 +151,5 @@ func (s *search) guided(fresh uint64) (Subject, uint64) {
 	if s.rng.IntN(2) == 0 {
 		return mutated(s.rng, s.replay, s.Origin), s.Seed
 	}
-	return cmp.Or(stored.withAimedPlan(s.rng, s.Origin), s.Subject), fresh
+	return stored.withAimedPlan(s.Origin), fresh
 }

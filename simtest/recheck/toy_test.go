@@ -77,9 +77,7 @@ func (w *workload) UnpinWorkload()                                   { w.Request
 func (w *workload) AlignWorkload() bool                              { return w.Requests == "alike" }
 func (w *workload) ReseedWorkload(uint64)                            { w.tune("reseed") }
 func (w *workload) RetimeWorkload(func(time.Duration) time.Duration) { w.tune("retime") }
-func (w *workload) HastenClients()                                   { w.tune("hasten") }
 func (w *workload) StopEarly()                                       { w.tune("stop early") }
-func (w *workload) RaiseContention()                                 { w.tune("contend") }
 func (w *workload) IsNarrowed() bool                                 { return w.Case != "" }
 func (w *workload) IsIncidental(p env.Probe) bool                    { return p == "role: leader" }
 func (w *workload) ReplaysSession() bool                             { return w.Session }

@@ -2,5 +2,5 @@
 //
 // "Crash n2 at T+7.31s" matters only in the run in which n2 had just become the leader. A Trail
 // records the roles and the rare probes of a run, and turns that fault into "crash the leader, 40 ms
-// after its election". Waits records where tasks waited, so that a hold can be aimed there.
+// after its election".
 package aim

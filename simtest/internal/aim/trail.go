@@ -3,7 +3,6 @@ package aim
 import (
 	"cmp"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
@@ -75,18 +74,8 @@ func (t *Trail) Rare(from, until time.Duration) (rare []Visit) {
 	return rare
 }
 
-// choose returns an index below n that is mostly small, or 0 if rng is nil.
-func choose(rng *rand.Rand, n int) int {
-	i := 0
-	for rng != nil && i+1 < n && rng.IntN(2) == 0 {
-		i++
-	}
-	return i
-}
-
-// roleOf returns the selector of a role that a node had at a time, or "". It prefers recent ones.
-func (t *Trail) roleOf(node string, at time.Duration, rng *rand.Rand) string {
-	var roles []string
+// roleOf returns the selector of a role that a node had at a time, or "". It takes the latest.
+func (t *Trail) roleOf(node string, at time.Duration) string {
 	seen := map[Visit]bool{}
 	for _, v := range slices.Backward(t.Visits(at)) {
 		role, isRole := strings.CutPrefix(string(v.Probe), env.RolePrefix)
@@ -96,20 +85,17 @@ func (t *Trail) roleOf(node string, at time.Duration, rng *rand.Rand) string {
 		}
 		seen[key] = true
 		if v.Node == node && v.Range != 0 {
-			roles = append(roles, fmt.Sprintf("role:%s/r%d", role, v.Range))
+			return fmt.Sprintf("role:%s/r%d", role, v.Range)
 		} else if v.Node == node {
-			roles = append(roles, "role:"+role)
+			return "role:" + role
 		}
 	}
-	if len(roles) == 0 {
-		return ""
-	}
-	return roles[choose(rng, len(roles))]
+	return ""
 }
 
-// AtRoles returns a fault whose targets are the roles that its nodes had at its start. rng chooses among
-// several roles, and may be nil. A fault that cannot take roles is returned as it is.
-func (t *Trail) AtRoles(f nemesis.Fault, start time.Duration, topo nemesis.Topology, rng *rand.Rand) nemesis.Fault {
+// AtRoles returns a fault whose targets are the roles that its nodes had at its start. A fault that
+// cannot take roles is returned as it is.
+func (t *Trail) AtRoles(f nemesis.Fault, start time.Duration, topo nemesis.Topology) nemesis.Fault {
 	aimed, withoutRole, roles := f, -1, 0
 	aimed.Who = nil
 	for i, group := range f.Who {
@@ -118,7 +104,7 @@ func (t *Trail) AtRoles(f nemesis.Fault, start time.Duration, topo nemesis.Topol
 			return f
 		}
 		for j, name := range names {
-			if role := t.roleOf(name, start, rng); role != "" {
+			if role := t.roleOf(name, start); role != "" {
 				names[j] = role
 				roles++
 			}
@@ -149,15 +135,15 @@ func isRelative(selector string) bool {
 }
 
 // AtProbe returns a fault that waits for any node to reach a probe: its own, or a rare one that came
-// shortly before its start. rng chooses among those, and may be nil.
-func (t *Trail) AtProbe(f nemesis.Fault, start time.Duration, rng *rand.Rand) nemesis.Fault {
+// shortly before its start.
+func (t *Trail) AtProbe(f nemesis.Fault, start time.Duration) nemesis.Fault {
 	aimed, node := f, f.At.Node
 	if f.At.Probe == "" {
 		rare := t.Rare(start-maxDelay, start)
 		if len(rare) == 0 {
 			return f
 		}
-		v := rare[choose(rng, len(rare))]
+		v := rare[0]
 		aimed.At, node = nemesis.Trigger{Probe: v.Probe, Delay: (start - v.At).Truncate(time.Microsecond)}, v.Node
 	}
 	visited := start - aimed.At.Delay
