@@ -101,9 +101,10 @@ func (x *run) workloadStart(h *history.History) sim.Time {
 func (x *run) always(r *Result) checker.Verdict {
 	faulted := slices.ContainsFunc(r.Faults, func(f nemesis.Report) bool { return f.Count > 0 }) ||
 		slices.ContainsFunc(r.Injections, func(in *Injection) bool { return in.At > 0 })
+	_, hasSetup := x.opt.Outside.(outsideWithSetup)
 	v, evidence := alwayscheck.Check{
 		Queries: x.invariants(), Settings: x.Scenario.SessionDefaults(), Record: x.record,
-		Workload: x.workload, SetupEnd: x.workloadStart(r.History), WorkloadEnd: x.workloadEnd(),
+		Workload: x.workload, SetupEnd: x.workloadStart(r.History), SkipsSetup: hasSetup, WorkloadEnd: x.workloadEnd(),
 		Faulted: faulted, History: r.History, Txns: x.programs, Races: x.races,
 	}.Verdict()
 	for i, query := range x.Scenario.invariants() {

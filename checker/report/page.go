@@ -307,10 +307,14 @@ func (p *page) Refuted() string {
 }
 
 func (r *Report) account() *guarantee.Account {
-	if r.Circumstances == nil {
-		return guarantee.Judge(r.Verdicts, checker.RecordedCircumstances(r.History))
+	verdicts := r.Verdicts
+	if r.Judged != nil {
+		verdicts = r.Judged
 	}
-	return guarantee.Judge(r.Verdicts, *r.Circumstances)
+	if r.Circumstances == nil {
+		return guarantee.Judge(verdicts, checker.RecordedCircumstances(r.History))
+	}
+	return guarantee.Judge(verdicts, *r.Circumstances)
 }
 
 // Untimed reports whether the history gives only the order of its events.

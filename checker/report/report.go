@@ -34,6 +34,8 @@ type Report struct {
 	// ClientRegions maps clients to their regions, for availability by region.
 	ClientRegions map[string]string
 	Verdicts      []checker.Verdict
+	// Judged replaces Verdicts as the evidence on guarantees, unless it is nil: see run.Result.JudgedVerdicts.
+	Judged []checker.Verdict
 	// Circumstances say what the run has put at risk; nil for a history that another test has recorded.
 	Circumstances *checker.Circumstances
 	History       *history.History

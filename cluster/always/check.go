@@ -41,6 +41,8 @@ type Invariant struct {
 	Settings [][2]string
 	// SetupEnd is when the set-up ended, or 0. Earlier commits are checked, but add nothing to Coverage.Changed.
 	SetupEnd sim.Time
+	// SkipsSetup exempts those earlier commits from the check.
+	SkipsSetup bool
 	// WorkloadEnd is when the workload ended, or 0. The same holds for later commits.
 	WorkloadEnd sim.Time
 }
@@ -249,6 +251,8 @@ func (c *check) evaluate(t env.Task, q *query, commit *Commit) {
 	// A function resolves names only in the branches that it takes. If rows alone make a working query
 	// fail, it has therefore met a mistake, perhaps in the branch that would report a violation.
 	causedByRows := q.Evaluated > 0 && q.missing == nil && !commit.changesCatalog()
+	// The set-up is evaluated nevertheless, so that the first later commit can be compared with it.
+	isExempt := q.SkipsSetup && commit.began < q.SetupEnd
 	readBefore := q.read
 	q.read, q.missing = maps.Clone(c.read), nil
 	var e *sqlstate.Error
@@ -259,13 +263,15 @@ func (c *check) evaluate(t env.Task, q *query, commit *Commit) {
 		} else {
 			q.Dropped = nil
 		}
+	case err != nil && isExempt: // such as a division by the size of an empty table
+		q.missing = err
 	case err != nil:
 		q.Err = fmt.Errorf("at the commit %s: %w", commit.Timestamp, err)
 	default:
 		q.Evaluated++
 		c.addCoverage(q, commit, readBefore, got)
 		q.Dropped, q.judged, q.unchecked = nil, q.read, false
-		if gave, ok := holds(got); !ok && !c.holdsLater(t, q) {
+		if gave, ok := holds(got); !ok && !isExempt && !c.holdsLater(t, q) {
 			q.Broken, q.Gave, q.Changes = commit, gave, c.changes(t, q, commit)
 		}
 	}

@@ -12,14 +12,15 @@ type Kind uint8
 
 // The kinds.
 const (
-	Open  Kind = iota // a program connects: Node and From
-	Bytes             // it sends Data
-	Close             // it closes the connection, or is gone
-	Taken             // it has read N more bytes, which makes room for further ones
-	Fault             // a fault is requested: Spec or Text
-	Heal              // all faults end
-	End               // the session is over
-	Clock             // the host's clock shows N microseconds since 1970
+	Open     Kind = iota // a program connects: Node and From
+	Bytes                // it sends Data
+	Close                // it closes the connection, or is gone
+	Taken                // it has read N more bytes, which makes room for further ones
+	Fault                // a fault is requested: Spec or Text
+	Heal                 // all faults end
+	End                  // the session is over
+	Clock                // the host's clock shows N microseconds since 1970
+	SetupEnd             // the programs have loaded their schema and data
 )
 
 // Input is one thing that comes from outside.
@@ -85,6 +86,8 @@ func (in *Input) String() string {
 		b.WriteString("heal")
 	case End:
 		b.WriteString("end")
+	case SetupEnd:
+		b.WriteString("setup-end")
 	case Clock:
 		b.WriteString("time " + time.UnixMicro(in.N).UTC().Format(time.RFC3339Nano))
 	}
@@ -125,6 +128,8 @@ func Parse(line string) (Input, error) {
 		in.Kind = Heal
 	case "end":
 		in.Kind = End
+	case "setup-end":
+		in.Kind = SetupEnd
 	case "time":
 		host, err := time.Parse(time.RFC3339Nano, rest)
 		if err != nil || host.Year() < 1971 || host.Year() > 2099 {
@@ -132,7 +137,7 @@ func Parse(line string) (Input, error) {
 		}
 		in.Kind, in.N = Clock, host.UnixMicro()
 	default:
-		return bad("here stands a connection, time, fault, heal or end", w)
+		return bad("here stands a connection, time, fault, heal, setup-end or end", w)
 	}
 	return in, nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"simulacrum/checker"
+	"simulacrum/internal/app/alwaysjudge"
 	"simulacrum/internal/app/pgtrack"
 	"simulacrum/simtest/dbtest/internal/stepper"
 	"simulacrum/simtest/fault"
@@ -39,6 +40,7 @@ type coverage struct {
 	faults                               map[fault.Kind]faultCounts
 	caveats                              []string
 	obligations                          run.Tally
+	untouched                            run.Tally // see alwaysjudge.IsUntouched
 	// alwaysMissed are the faults that every case has injected, and the application has never met.
 	alwaysMissed []fault.Fault
 }
@@ -60,7 +62,12 @@ func (c *coverage) add(o *stepper.Outcome, faults *faultQueue) {
 	}
 	// Obligations are tallied one by one, since each may be met in another case. addFaults covers faults.
 	isFault := func(ob run.Obligation) bool { return ob.Kind == "fault" || ob.Kind == "injection" }
-	c.obligations.Add(slices.DeleteFunc(slices.Clone(o.Obligations), isFault))
+	for _, ob := range slices.DeleteFunc(slices.Clone(o.Obligations), isFault) {
+		c.obligations.Add([]run.Obligation{ob})
+		if alwaysjudge.IsUntouched(ob.Evidence) {
+			c.untouched.Add([]run.Obligation{ob})
+		}
+	}
 	vacuous := func(v checker.Verdict) bool { return v.Valid == checker.Vacuous && v.Check != run.ObligationsCheck }
 	if i := slices.IndexFunc(o.Verdicts, vacuous); i >= 0 {
 		c.vacuousCases++
@@ -140,7 +147,7 @@ func (c *coverage) check() error {
 		return notMetError(c.alwaysMissed[0])
 	}
 	for _, ob := range c.obligations.NeverMet() {
-		if ob.Runs == c.cases { // otherwise it was drawn
+		if ob.Runs == c.cases && !c.isUntouched(ob) { // with fewer runs, it was drawn
 			return fmt.Errorf("the test is vacuous: %s", ob)
 		}
 	}
@@ -148,6 +155,12 @@ func (c *coverage) check() error {
 		return fmt.Errorf("the test is vacuous in every case: %s", c.whyVacuous)
 	}
 	return nil
+}
+
+// isUntouched reports whether no case has changed what an invariant reads. That only warns, since
+// tests share their Config.
+func (c *coverage) isUntouched(ob run.ObligationCount) bool {
+	return slices.ContainsFunc(c.untouched, func(other run.ObligationCount) bool { return other.Title == ob.Title && other.Runs == c.cases })
 }
 
 func notMetError(f fault.Fault) error {
@@ -171,6 +184,11 @@ func (c *coverage) String() string {
 		separator = ", "
 	}
 	fmt.Fprintf(&b, "\n%s", &c.results)
+	for _, ob := range c.untouched {
+		if c.isUntouched(ob) {
+			b.WriteString("\n" + ob.String())
+		}
+	}
 	for _, caveat := range c.caveats {
 		if fact, _, found := strings.Cut(caveat, "use -isolation"); found {
 			caveat = fact + "set Config.Isolation"

@@ -62,7 +62,8 @@ type Outcome struct {
 
 	Features []run.Feature // see Options.Features
 
-	LostData []string // see run.Result
+	LostData []string    // see run.Result
+	Triage   *run.Triage // likewise; it is set before Conclude, so that the report agrees with the result
 
 	Reporter Reporter // nil if the system adds nothing
 

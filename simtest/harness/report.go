@@ -88,6 +88,9 @@ func (o *Outcome) page(q run.Request, out *run.Result) *report.Report {
 		Costs: out.Messages, ClientRegions: o.Topology.ClientRegions(),
 		Explanation: o.Explanation, Warnings: out.Warnings, Faults: o.reportFaults(), Circumstances: &out.Circumstances,
 	}
+	if out.Triage != nil {
+		page.Judged = out.JudgedVerdicts()
+	}
 	if out.Sketch != nil && len(out.Sketch.Race) > 0 {
 		page.Race = out.Sketch
 	}

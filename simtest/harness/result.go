@@ -63,7 +63,7 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 		Design: o.design(), Exposures: o.exposures(), Permitted: guarantee.CountPermitted(o.Verdicts), Parameters: o.parameters(),
 	}
 	out.Circumstances = o.circumstances(out.Exposures)
-	out.LostData = o.LostData
+	out.LostData, out.Triage = o.LostData, o.Triage
 	if o.Setup.Real {
 		out.Trace, out.Checkpoints = run.NoTrace, nil
 	}

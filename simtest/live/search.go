@@ -13,7 +13,7 @@ import (
 	"simulacrum/internal/app/suite"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
-	"simulacrum/scenarios/runner"
+	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
 )
 
@@ -145,11 +145,13 @@ func (s searchedSession) Stop() (suite.Outcome, error) {
 			o.Nodes = append(o.Nodes, n.Name)
 		}
 	}
-	o.Report = func(q run.Request, judged monitor.Result, wall time.Duration) (*run.Result, error) {
+	o.Report = func(q run.Request, judged monitor.Result, triage *run.Triage, wall time.Duration) (*run.Result, error) {
 		q.Seed = res.Seed
 		res.Verdicts, res.Injections = judged.Verdicts, judged.Injections
 		res.AddCaveats(judged.Caveats...)
-		return runner.Finish(q, res, wall)
+		outcome := res.Outcome()
+		outcome.Triage = triage
+		return harness.Conclude(q, outcome, wall), nil
 	}
 	return o, nil
 }

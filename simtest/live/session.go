@@ -163,10 +163,12 @@ func Start(cfg Config) (*Session, error) {
 	}
 }
 
-// SetupEnd returns when the set-up ended, or 0. Only later commits can test an invariant.
+// SetupEnd returns when the set-up ended, or 0. Invariants apply only to later commits.
 func (s *Session) SetupEnd() sim.Time { return s.setupEnd }
 
+// endSetup marks the end of the set-up, also for a replay of the recording.
 func (s *Session) endSetup() {
+	s.push(outside.Input{Kind: outside.SetupEnd})
 	_ = s.between(func() { s.setupEnd = s.v.Now() }) // an ended session has no later commits
 }
 

@@ -3,10 +3,12 @@ package live
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"simulacrum/checker"
+	"simulacrum/internal/app/alwaysjudge"
 	"simulacrum/scenarios"
 	"simulacrum/simtest/run"
 )
@@ -50,7 +52,15 @@ func ForTest(t testing.TB, cfg Config) *Session {
 
 // reportViolations fails the test for each verdict that is not ok, and logs what the session did not test.
 func reportViolations(t testing.TB, res *scenarios.Result) {
+	// Tests share their Config, so an invariant on data that this one leaves alone only warns.
+	obligations := res.Outcome().Obligations()
+	onlyUntouched := !slices.ContainsFunc(obligations, func(ob run.Obligation) bool {
+		return ob.Status == run.StatusUnmet && !alwaysjudge.IsUntouched(ob.Evidence)
+	})
 	for _, v := range res.Verdicts {
+		if v.Check == run.ObligationsCheck && v.Valid == checker.Vacuous && onlyUntouched {
+			continue
+		}
 		// A test that has skipped itself claims nothing, so it may have done too little.
 		if v.Valid == checker.OK || v.Valid != checker.Violation && t.Skipped() {
 			continue
@@ -64,8 +74,8 @@ func reportViolations(t testing.TB, res *scenarios.Result) {
 		}
 		t.Error(text)
 	}
-	for _, ob := range res.Outcome().Obligations() {
-		if ob.Status == run.StatusNotThisRun {
+	for _, ob := range obligations {
+		if ob.Status == run.StatusNotThisRun || alwaysjudge.IsUntouched(ob.Evidence) {
 			t.Log("not tested:", ob)
 		}
 	}

@@ -137,13 +137,16 @@ func TestSessionsThatTestNothingFail(t *testing.T) {
 	const child = "SIMULACRUM_TEST_NOTHING"
 	if os.Getenv(child) != "" {
 		t.Run("invariant", func(t *testing.T) { ForTest(t, Config{Pace: Fast, Always: []string{"SELECT ok FROM missing"}}) })
+		t.Run("other data", func(t *testing.T) {
+			ForTest(t, Config{Pace: Fast, Scenario: "testdata/one-node.toml", Setup: createWallet, Always: []string{"SELECT n >= 0 FROM wallet"}})
+		})
 		t.Run("commits", func(t *testing.T) { EachCommit(t, Config{Pace: Fast}, func(*testing.T, *Session) {}) })
 		return
 	}
-	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+	cmd := exec.Command(os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$")
 	cmd.Env = append(os.Environ(), child+"=1", "TMPDIR="+t.TempDir())
 	out, _ := cmd.CombinedOutput() // it is meant to fail
-	for _, want := range []string{"--- FAIL: " + t.Name() + "/invariant", "vacuous: the test commits no write"} {
+	for _, want := range []string{"--- FAIL: " + t.Name() + "/invariant", "--- PASS: " + t.Name() + "/other_data", "not tested: invariant", "vacuous: the test commits no write"} {
 		if !strings.Contains(string(out), want) {
 			t.Errorf("the output lacks %q:\n%s", want, out)
 		}

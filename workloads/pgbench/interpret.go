@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"time"
 
 	"simulacrum/workloads/internal/sqlclient"
@@ -32,10 +33,21 @@ func (s *script) run(ev *evaluator, h host) error {
 		c.succeeded = true
 		next++
 		if jump {
+			c.jumped = true
 			next = c.target
 		}
 	}
 	return nil
+}
+
+// wasDecided reports whether some run has jumped over command i from the start of its own branch.
+func (s *script) wasDecided(i int) bool {
+	for _, c := range slices.Backward(s.commands[:i]) {
+		if c.target > i {
+			return c.jumped
+		}
+	}
+	return false
 }
 
 func (c *command) run(ev *evaluator, h host) (jump bool, err error) {

@@ -139,3 +139,20 @@ func FuzzScript(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) { interpret(text) }) // it must not panic
 }
+
+func TestSkippedStatementsAreThoseOfAnEvaluatedCondition(t *testing.T) {
+	s, err := parseScript("a.sql", "\\if false\nA;\n\\if true\nB;\n\\endif\n\\elif true\nC;\n\\elif true\nD;\n\\endif\n\\if true\nE;\n\\else\nF;\n\\endif\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.run(&evaluator{}, silentHost{}); err != nil {
+		t.Fatal(err)
+	}
+	if got := strings.Join((&Workload{scripts: []*script{s}}).Skipped(), " "); strings.ReplaceAll(got, ";", "") != "A F" {
+		t.Errorf("got %q", got)
+	}
+}
+
+type silentHost struct{ host }
+
+func (silentHost) exec(string) ([]Result, error) { return nil, nil }

@@ -48,7 +48,7 @@ type command struct {
 	unit    time.Duration // of \sleep
 	target  int
 
-	succeeded bool // in some run of the script
+	succeeded, jumped bool // in some run of the script
 }
 
 // conditional is an \if whose \endif has not been read.

@@ -190,6 +190,19 @@ func (w *Workload) Unsent(script int) (lines []int, statements int) {
 	return lines, statements
 }
 
+// Skipped returns the SQL statements that a client has passed over, because the \if around them chose
+// another branch.
+func (w *Workload) Skipped() (statements []string) {
+	for _, s := range w.scripts {
+		for i, c := range s.commands {
+			if c.kind == commandSQL && s.wasDecided(i) {
+				statements = append(statements, c.sql)
+			}
+		}
+	}
+	return statements
+}
+
 // Starved returns the clients that started a script several times, and that the database never served.
 func (w *Workload) Starved(script int) (clients []string) {
 	attempts, served := map[string]int{}, map[string]bool{}

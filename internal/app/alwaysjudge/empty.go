@@ -1,80 +1,79 @@
 package alwaysjudge
 
 import (
-	"regexp"
 	"slices"
-	"strings"
 
-	"simulacrum/db/sql/parser"
 	"simulacrum/internal/app/sqlscan"
 )
 
-// EmptyTable collects the evidence for an invariant that forbids every row of a table. Any commit that
-// changes what it reads also breaks it, so a correct program can test it only with inserts that must
-// not commit. Statements are matched by the table's name.
-type EmptyTable struct {
-	name                 string
-	committed, discarded int // transactions with an insert
+// Inserts collects the evidence for an invariant whose tables stay empty, such as a table in which clients
+// record the errors that they observe. A correct program commits no row there, so the invariant is
+// tested if the program reaches the statement that would insert one. The zero Inserts is empty.
+type Inserts struct {
+	byTable map[string]insertCounts
 }
 
-// The parts of forbidsRows. None allows a WHERE clause or a join, with which some rows would be valid.
-const (
-	fromTable = ` from (\w+ \. )*\w+( as)?( \w+)?`
-	countRows = `count \( (\*|1) \)`
-	isZero    = ` (= 0|<= 0|< 1)`
-	listsRows = `select( \*| 1| false)?` + fromTable
-)
+type insertCounts struct {
+	declined  int // a condition has decided against the row
+	discarded int // the transaction has failed, or was rolled back
+	committed int
+}
 
-// forbidsRows matches the tokens of the queries that hold only while their table is empty. A query that
-// says so in another way needs the usual evidence, so a missing form cannot cause a pass.
-var forbidsRows = regexp.MustCompile(`^(` + strings.Join([]string{
-	listsRows,
-	`select ` + countRows + isZero + fromTable,
-	`select \( select ` + countRows + fromTable + ` \)` + isZero,
-	`select not exists \( ` + listsRows + ` \)`,
-}, "|") + `)( ;)?$`)
+// AddTransaction records the statements of a transaction that has ended.
+func (in *Inserts) AddTransaction(statements []*sqlscan.Statement, committed bool) {
+	for _, s := range statements {
+		in.add(s, func(c *insertCounts) {
+			switch {
+			case !committed:
+				c.discarded++
+			case s.Index("select") > 0 && s.Index("where") > 0:
+				c.declined++
+			default:
+				c.committed++
+			}
+		})
+	}
+}
 
-// NewEmptyTable returns nil unless the invariant forbids every row of a table.
-func NewEmptyTable(query string) *EmptyTable {
-	s := sqlscan.Scan(query)
-	var words []string
-	for _, t := range s.Tokens {
-		switch t.Kind {
-		case parser.StringToken:
-			return nil
-		case parser.QuotedToken: // it must not be taken for a keyword
-			words = append(words, "name")
-		default:
-			words = append(words, t.Text)
+// AddSkipped records a statement that a script has not sent, because its condition was false.
+func (in *Inserts) AddSkipped(s *sqlscan.Statement) {
+	in.add(s, func(c *insertCounts) { c.declined++ })
+}
+
+func (in *Inserts) add(s *sqlscan.Statement, count func(*insertCounts)) {
+	if !s.Is(0, "insert", "copy") || len(s.Targets) == 0 {
+		return
+	}
+	if in.byTable == nil {
+		in.byTable = map[string]insertCounts{}
+	}
+	c := in.byTable[s.Targets[0]]
+	count(&c)
+	in.byTable[s.Targets[0]] = c
+}
+
+// Reached returns how many inserts into the empty tables with these columns were declined, and how many
+// were discarded.
+//
+// Both are 0 if an insert without a condition has committed, since that went to a table of the same name
+// in another schema or database. Discarded inserts count only if the invariant names no column. One about
+// the values of rows is not tested by inserts that all fail.
+func (in *Inserts) Reached(columns []Column, reads Reads) (declined, discarded int) {
+	var tables []string
+	for _, c := range columns {
+		tables = append(tables, c.Table)
+	}
+	slices.Sort(tables)
+	for _, table := range slices.Compact(tables) {
+		c := in.byTable[table]
+		if c.committed > 0 {
+			return 0, 0
 		}
+		declined += c.declined
+		discarded += c.discarded
 	}
-	if len(s.Tables) != 1 || !forbidsRows.MatchString(strings.Join(words, " ")) {
-		return nil
+	if slices.ContainsFunc(columns, func(c Column) bool { return reads.names(c.Table, c.Name) }) {
+		discarded = 0
 	}
-	return &EmptyTable{name: s.Tables[0]}
-}
-
-// Add records the statements of a transaction that has ended.
-func (e *EmptyTable) Add(statements []*sqlscan.Statement, committed bool) {
-	switch {
-	case !slices.ContainsFunc(statements, e.isInsert):
-	case committed:
-		e.committed++
-	default:
-		e.discarded++
-	}
-}
-
-func (e *EmptyTable) isInsert(s *sqlscan.Statement) bool {
-	return s.Is(0, "insert", "copy") && slices.Contains(s.Targets, e.name)
-}
-
-// Discarded returns the number of transactions whose inserts failed or were rolled back. It returns 0
-// if e is nil, or if some insert has committed: unless that broke the invariant, the program may be
-// writing to a table of the same name in another schema or database.
-func (e *EmptyTable) Discarded() int {
-	if e == nil || e.committed > 0 {
-		return 0
-	}
-	return e.discarded
+	return declined, discarded
 }

@@ -1,10 +1,12 @@
 package alwaysjudge
 
 import (
+	"slices"
 	"strings"
 
 	"simulacrum/checker"
-	"simulacrum/internal/app/sqlscan"
+	"simulacrum/db/sql/parser"
+	"simulacrum/db/sql/tree"
 	"simulacrum/sim"
 	"simulacrum/simtest/run"
 )
@@ -22,17 +24,31 @@ type Evaluations struct {
 	Written    int       // the commits after the set-up that wrote its tables
 	Changed    int       // at least so many of them changed a value that it reads
 	Unchanged  []string  // see Reads.Sum
-	Discarded  int       // see EmptyTable.Discarded
 	Faulted    bool      // the run had a fault
+	// Declined and Discarded are the results of Inserts.Reached, if its tables have always been empty.
+	Declined, Discarded int
 	// Gap describes the commits after which it was not evaluated, or is "". GapRemedy is optional.
 	Gap, GapRemedy string
 }
+
+// The remedies for an invariant on data that the run has left alone.
+const (
+	addWrites    = "add statements that write to them in the same database, or remove it. To record errors in a table, always send INSERT ... SELECT ... WHERE"
+	changeValues = "check that the statements find these rows and assign other values"
+)
+
+// IsUntouched reports whether an invariant is untested only because no commit has changed what it reads.
+// Go tests share their configuration, so such an invariant may be that of another test.
+func IsUntouched(e run.Evidence) bool { return e.Remedy == addWrites || e.Remedy == changeValues }
+
+// NullHint explains an invariant whose result has a NULL.
+const NullHint = "An aggregate of no rows is NULL. If the table may be empty here, add HAVING count(*) > 0, or load it in the set-up."
 
 // Evidence returns whether the run could have broken the invariant, and whether that was evaluated
 // throughout.
 func (e Evaluations) Evidence() run.Evidence {
 	const unchanged = "no commit changed the tables that it reads, apart from any set-up"
-	const addWrites = "add statements that write to them in the same database, or remove it"
+	stayedEmpty := !e.NoRows && e.Changed == 0 && e.Gap == ""
 	neverChanged := "no commit changed a value that it reads"
 	if len(e.Unchanged) > 0 {
 		neverChanged = "no commit changed what it reads of " + strings.Join(e.Unchanged, ", ")
@@ -47,8 +63,10 @@ func (e Evaluations) Evidence() run.Evidence {
 		out = run.Unmet("its result depends on no table", "query the tables that the clients write")
 	case e.AlwaysTrue:
 		out = run.Unmet("it can only return true or no row, and both pass", "select the condition itself, instead of testing it in WHERE")
-	case e.Changed == 0 && e.Discarded > 0 && e.Gap == "": // it warns, since the inserts may fail by mistake
-		text := "its table stayed empty, because the inserts of " + checker.Plural(e.Discarded, "transaction") + " failed or were rolled back"
+	case stayedEmpty && e.Declined > 0:
+		out = run.Met("its table stayed empty, although the clients reached the condition of an insert")
+	case stayedEmpty && e.Discarded > 0: // it warns, since the inserts may fail by mistake
+		text := "its table stayed empty, because " + checker.Plural(e.Discarded, "insert") + " failed or rolled back"
 		out = run.Evidence{Status: run.StatusPartlyMet, Text: text, Remedy: "check that this is intended"}
 	case e.Written == 0 && e.Faulted: // a fault may have stopped the writers
 		out = run.NotThisRun(unchanged, addWrites)
@@ -57,7 +75,7 @@ func (e Evaluations) Evidence() run.Evidence {
 	case e.NoRows: // whether a row qualifies may depend on the seed
 		out = run.NotThisRun("it never returned a row, so its condition was never computed", "correct its WHERE clause, or write SELECT false if any row is a violation")
 	case e.Changed == 0: // another seed may draw other rows or branches
-		out = run.NotThisRun(neverChanged, "check that the statements find these rows and assign other values")
+		out = run.NotThisRun(neverChanged, changeValues)
 	case e.Gap != "": // a migration may cause this on purpose
 		out = run.Evidence{Status: run.StatusPartlyMet, Text: e.Gap, Remedy: e.GapRemedy}
 	case len(e.Unchanged) > 0:
@@ -69,13 +87,19 @@ func (e Evaluations) Evidence() run.Evidence {
 	return out
 }
 
-// SelectsOnlyTrue reports whether a query has the form SELECT true FROM ..., which no data can break.
+// SelectsOnlyTrue reports whether each result of a query is the constant true, which no data can break.
 func SelectsOnlyTrue(query string) bool {
-	s := sqlscan.Scan(query)
-	from := 2
-	if s.Is(from, "as") {
-		from += 2
+	all, err := parser.Parse(query)
+	if err != nil || len(all) != 1 {
+		return false
 	}
-	startsSo := s.Is(0, "select") && s.Is(1, "true") && s.Is(from, "from", "where")
-	return startsSo && s.Index("union") < 0
+	root, isQuery := all[0].Tree.(*tree.Select)
+	if !isQuery {
+		return false
+	}
+	core, isPlain := root.Body.(*tree.SelectCore)
+	return isPlain && len(core.Items) > 0 && !slices.ContainsFunc(core.Items, func(item tree.SelectItem) bool {
+		literal, isLiteral := item.X.(*tree.BoolLit)
+		return !isLiteral || !literal.Value
+	})
 }

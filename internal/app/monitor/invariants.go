@@ -36,9 +36,8 @@ type invariantState struct {
 	query     string
 	evaluated int
 	values    valueWatch
-	empty     *alwaysjudge.EmptyTable // may be nil
-	valuesErr error                   // the first error of values
-	skipped   int                     // commits after which another transaction had locked its tables
+	valuesErr error // the first error of values
+	skipped   int   // commits after which another transaction had locked its tables
 	tested    bool
 	missing   error // the last error about a missing table
 	err       error // the first other error
@@ -51,7 +50,6 @@ type invariantState struct {
 // addInvariant starts to check an invariant. It records the values that the set-up has left.
 func (s *Session) addInvariant(query string) {
 	state := &invariantState{query: query, values: valueWatch{query: query, tables: map[string]*watchedTable{}}}
-	state.empty = alwaysjudge.NewEmptyTable(query)
 	s.invariants = append(s.invariants, state)
 	_, _ = s.evaluate(state, &commit{database: s.config.Copy.Database()}) // it need not hold or work before the first commit
 }
@@ -100,19 +98,16 @@ func (s *Session) checkInvariants(c commit) {
 	}
 }
 
-// countInserts reports the statements of an ended transaction to the invariants that forbid every row
-// of a table. The caller has the lock.
+// countInserts records the statements of an ended transaction of the suite. The caller has the lock.
 func (s *Session) countInserts(statements []*pgproxy.Statement, committed bool) {
-	for _, state := range s.invariants {
-		if state.empty == nil {
-			continue
-		}
-		var scanned []*sqlscan.Statement
-		for _, statement := range statements {
-			scanned = append(scanned, statement.Statement)
-		}
-		state.empty.Add(scanned, committed)
+	if len(s.invariants) == 0 || s.suiteEnded.Load() {
+		return
 	}
+	var scanned []*sqlscan.Statement
+	for _, statement := range statements {
+		scanned = append(scanned, statement.Statement)
+	}
+	s.inserts.AddTransaction(scanned, committed)
 }
 
 // withInnerCommits returns the evidence for an invariant, or StatusUnknown if a routine may have
@@ -123,7 +118,6 @@ func (s *Session) withInnerCommits(state *invariantState, e run.Evidence) run.Ev
 		return e
 	}
 	statement := s.innerCommits[i].statement
-	s.warn("the invariants are not checked after a COMMIT inside " + statement) // the set-up has no other report
 	e.Status = run.StatusUnknown
 	e.Text = "a real server does not show the state after a COMMIT inside " + statement
 	e.Remedy = "run without -upstream, commit from the client, or move the statement to -setup"
@@ -153,7 +147,7 @@ func (s *Session) describeHeld() string {
 func (s *Session) judgeInvariants(r *Result) {
 	verdict := checker.Verdict{Check: alwaysjudge.Check, Valid: checker.OK, Summary: s.describeHeld()}
 	for _, state := range s.invariants {
-		e := s.withInnerCommits(state, state.evidence(len(r.Injections) > 0))
+		e := s.withInnerCommits(state, state.evidence(len(r.Injections) > 0, &s.inserts))
 		obligation := run.Obligation{Kind: "invariant", Name: state.query, Evidence: e}
 		r.Obligations = append(r.Obligations, obligation)
 		v := checker.Verdict{Check: alwaysjudge.Check, Valid: checker.OK, Summary: obligation.String()}
@@ -161,6 +155,9 @@ func (s *Session) judgeInvariants(r *Result) {
 		case c != nil:
 			v.Valid, v.Summary = checker.Violation, fmt.Sprintf("broken at %s by %s: %s", state.brokenAt, c.client, state.query)
 			lines := []string{fmt.Sprintf("%s returned %s", state.query, state.brokenRow)}
+			if strings.Contains(state.brokenRow, "NULL") {
+				lines = append(lines, alwaysjudge.NullHint)
+			}
 			for _, statement := range c.statements {
 				lines = append(lines, "Its statement: "+output.Cut(statement.String()))
 			}
@@ -180,12 +177,14 @@ func (s *Session) judgeInvariants(r *Result) {
 }
 
 // evidence returns whether the run could have broken the invariant.
-func (state *invariantState) evidence(faulted bool) run.Evidence {
+func (state *invariantState) evidence(faulted bool, inserts *alwaysjudge.Inserts) run.Evidence {
 	w := &state.values
 	e := alwaysjudge.Evaluations{Err: state.err, Constant: state.evaluated > 0 && len(w.columns) == 0, NoRows: !state.tested, Written: w.rewritten, Faulted: faulted}
 	e.Changed, e.Unchanged = w.reads.Sum(w.columns, w.updates)
 	e.AlwaysTrue = alwaysjudge.SelectsOnlyTrue(state.query)
-	e.Discarded = state.empty.Discarded()
+	if !w.hadRows {
+		e.Declined, e.Discarded = inserts.Reached(w.columns, w.reads)
+	}
 	if e.Changed == 0 && state.valuesErr != nil {
 		e.Err = cmp.Or(e.Err, fmt.Errorf("cannot find out whether its values changed: %w", state.valuesErr))
 	}

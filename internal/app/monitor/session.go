@@ -10,6 +10,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/app/alwaysjudge"
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/app/race"
@@ -52,6 +53,7 @@ type Session struct {
 	races        *racesearch.Search
 	holds        bool // a fault holds connections
 	invariants   []*invariantState
+	inserts      alwaysjudge.Inserts
 	innerCommits []innerCommit
 	suiteEnded   atomic.Bool // later commits are no evidence for the invariants
 	disrupted    sim.Time

@@ -78,7 +78,7 @@ func TestRunWithoutFaultsCountsInTheBackground(t *testing.T) {
 // The server rejects the batch at its first statement, so the insert never starts.
 func TestRejectedBatchTestsAnEmptyTable(t *testing.T) {
 	soak.Slow(t)
-	invariants := []string{"SELECT count(*) = 0 FROM audit", "SELECT count(*) < 2 FROM audit", "SELECT count(*) = 0 FROM idle"}
+	invariants := []string{"SELECT count(*) = 0 FROM audit", "SELECT count(*) = 0 FROM audit WHERE n < 0", "SELECT count(*) = 0 FROM idle"}
 	session, err := Start(Config{Copy: newTemplate(t, "CREATE TABLE audit (n int); CREATE TABLE idle (n int)"), Always: invariants})
 	check(t, err)
 	c, err := pgconn.Connect(t.Context(), session.URL())

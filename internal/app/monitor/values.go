@@ -24,7 +24,8 @@ type valueWatch struct {
 	columns   []alwaysjudge.Column
 	reads     alwaysjudge.Reads
 	updates   []alwaysjudge.Update
-	rewritten int // commits that wrote rows of the tables
+	rewritten int  // commits that wrote rows of the tables
+	hadRows   bool // one of the tables, at some time
 }
 
 // watchedTable is a table that an invariant has read.
@@ -133,6 +134,7 @@ func (w *valueWatch) compare(ctx context.Context, pg *pgconn.PgConn, t *watchedT
 	for _, digest := range rows[0] {
 		t.digests = append(t.digests, string(digest))
 	}
+	w.hadRows = w.hadRows || t.digests[0] != "0"
 	everything := append(slices.Clone(t.columns), alwaysjudge.Column{Table: t.name})
 	switch comparable := len(before) == len(t.digests); {
 	case c.wrote(t.name, "delete"): // even if it has inserted the same rows again

@@ -67,7 +67,8 @@ type Outcome struct {
 	ClusterFaults []nemesis.Report
 	Nodes         []string // those in the suite's region
 	// Report writes the report of a recorded run with the verdicts, injections and caveats of judged.
-	Report func(q run.Request, judged monitor.Result, wall time.Duration) (*run.Result, error)
+	// triage may be nil.
+	Report func(q run.Request, judged monitor.Result, triage *run.Triage, wall time.Duration) (*run.Result, error)
 	// Unsupported is the message with which the cluster first refused a statement as unsupported.
 	Unsupported string
 }

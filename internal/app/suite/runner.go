@@ -75,8 +75,7 @@ func (r *suiteRunner) folder(seed uint64) string {
 	return filepath.Join(r.dir, fmt.Sprintf("%s-%d", r.phase, seed))
 }
 
-// newSetupTrial returns a trial of the command of -setup. Simulated runs replay it, and check the
-// invariants then.
+// newSetupTrial returns a trial of the command of -setup. Invariants need not hold while it loads the data.
 func (r *suiteRunner) newSetupTrial() *trial {
 	t := r.newTrial(1, nil)
 	t.command, t.check, t.failedTest, t.isSetup = process.Shell(r.SetupCommand), "", nil, true
@@ -131,9 +130,7 @@ func (r *suiteRunner) runSeed(seed uint64) (*run.Result, error) {
 	res, err := r.conclude(s)
 	if err == nil {
 		r.requireFaults(s, res)
-		if i := slices.Index(res.Goals, racesearch.Goal(1)); i >= 0 && s.onlyDelayed {
-			res.Goals[i].Count = 0 // the suite could not have shown a race
-		}
+		accountForRaces(s, res)
 	}
 	if err == nil && r.Findings {
 		goal := run.EventCount{Check: checkCommand, Kind: "a result other than an injected error", Always: true}
@@ -180,6 +177,24 @@ func (r *suiteRunner) runAndClassify(seed uint64) (s *session, err error) {
 		}
 	}
 	return s, r.rerunSerializable(s)
+}
+
+// accountForRaces decides whether a run has tested the suite for races. It has if two requests were made
+// to meet, under a hold or in the replay, also if a lock then kept them apart.
+func accountForRaces(s *session, res *run.Result) {
+	i := slices.Index(res.Goals, racesearch.Goal(1))
+	switch {
+	case i < 0:
+	case s.onlyDelayed: // the suite could not have shown a race
+		res.Goals[i].Count = 0
+	case s.trial.records: // the cluster of the recording knows nothing of the replay
+		for j, ob := range res.Obligations {
+			if ob.Kind == "check" && ob.Name == racesearch.Check {
+				res.Obligations[j].Evidence = run.Met("requests were replayed against each other")
+				res.Warnings = slices.DeleteFunc(res.Warnings, func(w string) bool { return strings.HasSuffix(w, ob.String()) })
+			}
+		}
+	}
 }
 
 // requireFaults makes each -fault a goal of the sweep, even if that has only one run. Faults that the

@@ -346,16 +346,15 @@ func (r *suiteRunner) conclude(s *session) (*run.Result, error) {
 		return s.concludeUnrecorded(r.ReplayCommand(s.trial.seed), r.applicationName())
 	}
 	q := run.Request{Scenario: filepath.Join(s.dir, ScenarioFile), Out: s.dir, Program: r.console.Name(), Failures: true}
-	res, err := s.Report(q, s.Result, s.wall)
+	res, err := s.Report(q, s.Result, s.triage, s.wall)
 	if err != nil {
 		return nil, err
 	}
 	// How much of the database's code a suite reaches is of no interest to its authors.
 	res.Probes, res.Unreached, res.Ranges = 0, nil, nil
-	res.Triage, res.Goals = s.triage, append(res.Goals, s.Goals...)
+	res.Goals = append(res.Goals, s.Goals...)
 	if res.Design != nil {
 		res.Design.System, res.Design.Version, res.Design.Application = r.applicationName()+" on the simulated database", "", true
 	}
-	res.Judge() // the triage may excuse a violation
 	return res, nil
 }

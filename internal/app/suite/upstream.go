@@ -64,7 +64,7 @@ type serverDatabase struct {
 	copy *upstream.Copy
 }
 
-// startOnServer starts a run on a new copy. The setup runs on the template itself.
+// startOnServer starts a run on a new copy. The setup runs on the template itself, without invariants.
 func (t *trial) startOnServer() (database, error) {
 	d := serverDatabase{copy: t.template}
 	err := os.MkdirAll(t.cluster.Dir, 0o755)
@@ -73,7 +73,11 @@ func (t *trial) startOnServer() (database, error) {
 	}
 	if err == nil {
 		races := racesearch.Config{Strict: true, Accept: t.config.Accept, Hold: spec.Duration(t.config.Hold)}
-		d.Session, err = monitor.Start(monitor.Config{Copy: d.copy, Isolation: t.isolation(), Races: races, Always: t.config.Invariants})
+		config := monitor.Config{Copy: d.copy, Isolation: t.isolation(), Races: races}
+		if !t.cluster.WithoutInvariants {
+			config.Always = t.config.Invariants
+		}
+		d.Session, err = monitor.Start(config)
 	}
 	return d, err
 }
@@ -81,13 +85,10 @@ func (t *trial) startOnServer() (database, error) {
 func (d serverDatabase) finish(s *session) error {
 	s.Result = *d.Stop()
 	s.Caveats = slices.Concat(s.Caveats, d.copy.Refusals())
-	if !s.trial.isSetup {
-		return d.copy.Drop()
+	if s.trial.isSetup {
+		return nil
 	}
-	// The setup must not break an invariant, but need not test it.
-	s.Obligations = nil
-	s.Verdicts = slices.DeleteFunc(s.Verdicts, func(v checker.Verdict) bool { return v.Valid != checker.Violation })
-	return nil
+	return d.copy.Drop()
 }
 
 // replayCopy is an interleave.Database on a real server. Replayed statements pass through a proxy
@@ -147,7 +148,7 @@ func (s *session) concludeUnrecorded(again, application string) (*run.Result, er
 	r.Sketch = s.raceSketch()
 	page := report.Report{
 		Title: "A test suite on " + cmp.Or(r.Topology, "the simulated database"), Scenario: "exec", Seed: r.Seed, WallTime: s.wall, SimTime: s.wall,
-		Verdicts: s.Verdicts, Faults: inject.ReportRows(s.Injections), Warnings: r.Warnings, Reproduce: again, Race: r.Sketch, Circumstances: &r.Circumstances,
+		Verdicts: s.Verdicts, Judged: r.JudgedVerdicts(), Faults: inject.ReportRows(s.Injections), Warnings: r.Warnings, Reproduce: again, Race: r.Sketch, Circumstances: &r.Circumstances,
 	}
 	r.Files = []string{filepath.Join(s.dir, "index.html")}
 	return r, page.Write(s.dir)

@@ -27,6 +27,7 @@ type Check struct {
 	Record                *always.Record
 	Workload              driver.Workload
 	SetupEnd, WorkloadEnd sim.Time // see always.Invariant
+	SkipsSetup            bool     // likewise
 	Faulted               bool     // some fault has happened
 	History               *history.History
 	Txns                  *txnwatch.Recorder // may be nil
@@ -55,7 +56,7 @@ func (x Check) Verdict() (v checker.Verdict, evidence []runs.Evidence) {
 	}
 	var all []always.Invariant
 	for _, q := range x.Queries {
-		all = append(all, always.Invariant{Query: q, Since: since, Settings: x.Settings, SetupEnd: x.SetupEnd, WorkloadEnd: x.WorkloadEnd})
+		all = append(all, always.Invariant{Query: q, Since: since, Settings: x.Settings, SetupEnd: x.SetupEnd, SkipsSetup: x.SkipsSetup, WorkloadEnd: x.WorkloadEnd})
 	}
 	commits, evaluated, dropped := 0, 0, ""
 	var changes []string
@@ -76,6 +77,9 @@ func (x Check) Verdict() (v checker.Verdict, evidence []runs.Evidence) {
 			v.Valid = checker.Violation
 			race := x.Races.Blame(historyTS(r.Broken.Timestamp))
 			lines := slices.Concat([]string{r.String()}, x.describeWriter(r.Broken), race)
+			if strings.Contains(r.Gave, "NULL") {
+				lines = append(lines, alwaysjudge.NullHint)
+			}
 			if r.ReadsSequence {
 				lines = append(lines, "In an invariant, the last_value of a sequence includes numbers that are reserved and not used yet.")
 			}
@@ -106,8 +110,11 @@ func (x Check) evaluations(r *always.Result, definitions map[string][]string, re
 	for _, u := range r.Values.Updates {
 		updates = append(updates, alwaysjudge.Update{Columns: judgedColumns(u.Columns), Commits: u.Commits})
 	}
-	e.Changed, e.Unchanged = alwaysjudge.NewReads(r.Query, columns, definitions, renamingViews...).Sum(columns, updates)
-	e.Discarded = x.discardedInserts(r.Query)
+	reads := alwaysjudge.NewReads(r.Query, columns, definitions, renamingViews...)
+	e.Changed, e.Unchanged = reads.Sum(columns, updates)
+	if !r.FoundRows {
+		e.Declined, e.Discarded = x.inserts().Reached(columns, reads)
+	}
 	if r.Broken != nil {
 		e.BrokenAt = &r.Broken.At
 	}
@@ -118,11 +125,16 @@ func (x Check) evaluations(r *always.Result, definitions map[string][]string, re
 	return e
 }
 
-// discardedInserts returns alwaysjudge.EmptyTable.Discarded for the transactions after the set-up.
-func (x Check) discardedInserts(query string) int {
-	table := alwaysjudge.NewEmptyTable(query)
-	if table == nil || x.Txns == nil {
-		return 0
+// inserts returns the inserts that the clients have reached after the set-up.
+func (x Check) inserts() *alwaysjudge.Inserts {
+	inserts := new(alwaysjudge.Inserts)
+	if w, ok := x.Workload.(*pgbench.Workload); ok {
+		for _, sql := range w.Skipped() {
+			inserts.AddSkipped(sqlscan.Scan(sql))
+		}
+	}
+	if x.Txns == nil {
+		return inserts
 	}
 	for _, txn := range x.Txns.Finish() {
 		if txn.Begin < int64(x.SetupEnd) {
@@ -132,9 +144,9 @@ func (x Check) discardedInserts(query string) int {
 		for _, s := range txn.Statements() {
 			statements = append(statements, sqlscan.Scan(s.Text))
 		}
-		table.Add(statements, !txn.Failed)
+		inserts.AddTransaction(statements, !txn.Failed)
 	}
-	return table.Discarded()
+	return inserts
 }
 
 func judgedColumns(columns []always.Column) (all []alwaysjudge.Column) {

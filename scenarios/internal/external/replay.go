@@ -2,6 +2,7 @@ package external
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"simulacrum/checker"
@@ -64,6 +65,16 @@ func (r *Replay) Join(v *Visitors) {
 	if r.loose {
 		r.loosen("")
 	}
+}
+
+// SetupEnd returns when the recorded set-up ended, or 0. Invariants need not hold before that.
+func (r *Replay) SetupEnd() sim.Time {
+	for _, in := range slices.Backward(r.whole) {
+		if in.Kind == outside.SetupEnd {
+			return sim.Time(in.At)
+		}
+	}
+	return 0
 }
 
 // Over reports that every input has entered.
