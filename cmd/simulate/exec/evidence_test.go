@@ -72,11 +72,13 @@ func TestSkippedCommitsAreNoPass(t *testing.T) {
 	expect(t, code, run.ExitVacuous, printed, "were not made")
 }
 
+// The invariant does not hold during the set-up, which the recording includes.
 func TestReplayOfAFailedCommandIsUnknown(t *testing.T) {
 	soak.Slow(t)
 	t.Parallel()
 	dir := t.TempDir()
-	code, printed := simulateExec(t, dir, "sh", "-c", script(createTable, "assert SELECT false"))
+	code, printed := simulateExec(t, dir, "-setup", script("do CREATE TABLE t (n int)", "do INSERT INTO t VALUES (1)"), "-always=SELECT sum(n) > 0 FROM t",
+		"sh", "-c", script("do UPDATE t SET n = 2", "assert SELECT false"))
 	expect(t, code, run.ExitSafety, printed)
 	replay, err := runner.Scenarios{}.Run(run.Request{Scenario: filepath.Join(dir, "exec", "no-faults-1", "scenario.toml"), Seed: 1})
 	if err != nil {

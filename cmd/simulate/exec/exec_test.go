@@ -25,6 +25,10 @@ import (
 
 // TestMain builds testdata/testsuite, and puts it in PATH.
 func TestMain(m *testing.M) {
+	if os.Getenv(requestVariable) != "" { // see inDBTest
+		m.Run()
+		return
+	}
 	dir, err := os.MkdirTemp("", "testsuite")
 	if err != nil {
 		panic(err)

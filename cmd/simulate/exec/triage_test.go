@@ -45,6 +45,9 @@ func TestFindingsAndErrorsAreGrouped(t *testing.T) {
 	if strings.Contains(printed, "seed 2:") {
 		t.Errorf("an equal failure is printed again:\n%s", printed)
 	}
+	if page, _ := os.ReadFile(filepath.Join(dir, "exec", "each-commit-1", "index.html")); len(page) == 0 || strings.Contains(string(page), "Violated: ") {
+		t.Error("the page of an error that reached the caller is missing, or names a violated guarantee")
+	}
 	page, _ := os.ReadFile(filepath.Join(dir, "exec", "index.html"))
 	expect(t, 0, 0, string(page), totals, "1 × finding", "2 × error reached the caller", "Analysis of the application ", "5.1 Failed test", "Latency and faults")
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -78,7 +79,8 @@ func depositTwice() (err error) {
 // runRequests runs each request on its own connection, and starts the next when it has ended, or
 // when a connection is held during one of its statements that begin with *.
 //
-// In a statement, $ is the request's last result. The statement "on time" fails a request that was
+// In a statement, $ is the request's last result other than an id, $+ is that plus one, and # is the
+// request's number. The statement "on time" fails a request that was
 // held, "in order" one that a later request has passed, and "current" such a one if its result is 0.
 // "after the first" waits until the first request has ended, unless that is held.
 func runRequests(requests []string) error {
@@ -112,9 +114,10 @@ func runRequests(requests []string) error {
 					_, err := awaitHold(first.Done())
 					errs[i] = errors.Join(errs[i], err)
 				case sql != "on time" && sql != "in order" && sql != "current":
-					r := execMarked(conns[i], strings.ReplaceAll(sql, "$", last), startNext)
+					n, _ := strconv.Atoi(last) // only numbers are used with $+
+					r := execMarked(conns[i], strings.NewReplacer("$+", strconv.Itoa(n+1), "$", last, "#", strconv.Itoa(i)).Replace(sql), startNext)
 					errs[i] = errors.Join(errs[i], r.Err)
-					if len(r.Rows) > 0 {
+					if len(r.Rows) > 0 && r.FieldDescriptions[0].Name != "id" {
 						last = string(r.Rows[0][0])
 					}
 				}

@@ -1,4 +1,4 @@
-// Command testsuite is the suite under test. Its first argument is "wallet", "script" or "requests".
+// Command testsuite is the suite under test. Its first argument is "wallet", "script", "requests" or "driver".
 //
 // The tests start it hundreds of times. Their own binary would initialize the whole database each time.
 package main
@@ -22,6 +22,8 @@ func main() {
 		err = runScript(os.Args[2:])
 	case "requests":
 		err = runRequests(os.Args[2:])
+	case "driver":
+		err = runDriver(os.Args[2])
 	default:
 		err = fmt.Errorf("unknown suite %q", os.Args[1])
 	}
