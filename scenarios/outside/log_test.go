@@ -14,7 +14,7 @@ import (
 )
 
 func drawInput(t *rapid.T) Input {
-	in := Input{At: time.Duration(rapid.Int64Range(0, 1e12).Draw(t, "at")), Events: rapid.Uint64().Draw(t, "events"), Kind: Kind(rapid.IntRange(0, int(Clock)).Draw(t, "kind"))}
+	in := Input{At: time.Duration(rapid.Int64Range(0, 1e12).Draw(t, "at")), Events: rapid.Uint64().Draw(t, "events"), Kind: Kind(rapid.IntRange(0, int(SetupEnd)).Draw(t, "kind"))}
 	if in.Kind <= Taken {
 		in.Conn = rapid.Uint64Range(1, 1000).Draw(t, "conn")
 	}

@@ -42,7 +42,7 @@ const (
 // testdata/testsuite describes their language.
 var transactionTwins = []twin{
 	lostUpdate("counter", read+write, lockedRead+write).with(func(w *twin) { w.slow = append(w.slow, onBoth(eachRace)...) }),
-	lostUpdate("sum in the statement", read+"UPDATE t SET n = $ + 1 + # WHERE id = 0", read+"UPDATE t SET n = n + 1 + # WHERE id = 0"),
+	lostUpdate("sum in the statement", read+"UPDATE t SET n = $ + 1# WHERE id = 0", read+"UPDATE t SET n = n + 1# WHERE id = 0"),
 	lostUpdate("late lock", read+"SELECT id FROM t WHERE id = 0 FOR UPDATE; "+write, read+lockedRead+write),
 	lostUpdate("ignored reload", read+"SELECT id, n FROM t WHERE id = 0 FOR UPDATE; UPDATE t SET n = $ + 1 WHERE id = 0",
 		read+"UPDATE t SET title = '' WHERE id = 0 RETURNING n; "+write),

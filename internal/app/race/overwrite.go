@@ -44,7 +44,7 @@ const (
 // isLost reports whether the values show that the write derives from the outdated read.
 func (o overwrite) isLost() bool {
 	switch {
-	case o.form == computed || o.computesFrom(o.current):
+	case o.form == computed || o.usesCurrent():
 		return false
 	case o.computesFrom(o.stale):
 		return true
@@ -59,7 +59,7 @@ func (o overwrite) isLost() bool {
 // doubt returns why an overwrite that isLost does not cover may still lose an update, or "".
 func (o overwrite) doubt() doubt {
 	switch {
-	case o.form == computed || o.form == combined || o.computesFrom(o.current):
+	case o.form == computed || o.form == combined || o.usesCurrent():
 		return ""
 	case timestamp.MatchString(o.written) && o.written != o.stale: // the last writer is meant to win
 		return ""
@@ -72,6 +72,9 @@ func (o overwrite) doubt() doubt {
 	}
 	return ""
 }
+
+// usesCurrent reports whether the request has read the current value, and visibly computes from it.
+func (o overwrite) usesCurrent() bool { return o.reread && o.computesFrom(o.current) }
 
 // computesFrom reports whether the statement spells out the written value as a sum or difference with
 // base, as in SET n = 5 + 1.

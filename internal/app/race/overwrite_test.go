@@ -23,7 +23,8 @@ func TestOverwrites(t *testing.T) {
 		{"a sum with the outdated value", "5; 9; 7", "5 + 2", nil, lost},
 		{"a difference of decimals", "-0.5; 9; -0.75", "-0.5 - 0.25", nil, lost},
 		{"the sum outweighs a second read", "5; 9; 7", "2 + 5", reread, lost},
-		{"a sum with the current value", "1; 2; 3", "2 + 1", nil, sound},
+		{"a sum with the current value", "1; 2; 3", "2 + 1", reread, sound},
+		{"an amount that equals the current value", "1; 2; 3", "1 + 2", nil, lost},
 		{"the database adds", "5; 6; 5", "n - 1", as(computed), sound},
 
 		{"the same new number", "5; 6; 6", "6", nil, lost},
