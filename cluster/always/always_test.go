@@ -195,6 +195,10 @@ func TestCoverage(t *testing.T) {
 			t.Errorf("%s: got %+v and %v, want %+v", query, got.Coverage, got.Err, want)
 		}
 	}
+	got := r.Check([]always.Invariant{{Query: "SELECT count(*) = 0 FROM empty"}, {Query: "SELECT count(*) < 9 FROM accounts"}})
+	if got[0].Values.FoundRows || !got[1].Values.FoundRows {
+		t.Errorf("rows were found: %t in an empty table, and %t in another", got[0].Values.FoundRows, got[1].Values.FoundRows)
+	}
 	if got := r.Check([]always.Invariant{{Query: "SELECT count(*) < 1000 FROM pg_class"}})[0]; got.Changed == 0 {
 		t.Errorf("no schema change counts for a query of the catalog: %s", got)
 	}

@@ -14,8 +14,6 @@ import (
 type Coverage struct {
 	// ReadsData is set if the query has read a table, a sequence or a view of the catalog.
 	ReadsData bool
-	// FoundRows is set if a read of a table has returned a row.
-	FoundRows bool
 	// ReadsSequence is set if it has read a sequence, whose value includes reserved numbers.
 	ReadsSequence bool
 	// Changed is the number of commits that wrote that data. The first state and the set-up do not count.
@@ -41,9 +39,6 @@ func (c *check) addCoverage(q *query, commit *Commit, readBefore map[uint64]bool
 	q.NoRows = q.NoRows && len(got.Values) == 0
 	q.ReadsSequence = q.ReadsSequence || q.read[sequences]
 	q.ReadsData = q.ReadsData || slices.ContainsFunc(slices.Sorted(maps.Keys(q.read)), isData)
-	for index, found := range c.reads.indexes { //determinism:ok the result does not depend on the order
-		q.FoundRows = q.FoundRows || found && isUserTable(index.table)
-	}
 	wasRead := func(id uint64) bool { return isData(id) && (readBefore[id] || q.read[id]) }
 	c.listColumns(q)
 	written := slices.DeleteFunc(commit.tables(), func(id uint64) bool { return !wasRead(id) })

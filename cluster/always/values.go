@@ -32,6 +32,8 @@ type Update struct {
 type Values struct {
 	Columns []Column // of the tables that it has read
 	Updates []Update
+	// FoundRows is set if a read of one of those tables has returned a row.
+	FoundRows bool
 
 	listed  map[*catalog.Table]bool
 	updates map[string]int // positions in Updates, by their printed columns
@@ -128,9 +130,12 @@ func (r *rowReads) selectsByKey(t *catalog.Table) bool {
 	return r.indexes[indexID{uint64(t.ID), uint64(t.Primary().ID)}]
 }
 
-// listColumns adds the columns of the tables that the query has just read.
+// listColumns adds the columns of the tables that the query has just read, and notes whether they had rows.
 func (c *check) listColumns(q *query) {
 	v := &q.Values
+	for index, found := range c.reads.indexes { //determinism:ok the result does not depend on the order
+		v.FoundRows = v.FoundRows || found && isUserTable(index.table)
+	}
 	for _, id := range slices.Sorted(maps.Keys(q.read)) {
 		if t := c.catalog.tables[id]; t != nil && !v.listed[t] {
 			v.listed[t] = true

@@ -93,10 +93,10 @@ var failures = []struct {
 		c.Inject(fault.Fault{Kind: fault.Pause, Target: fault.Node("n2"), After: time.Hour})
 		mustExec(t, c.DB(east), "SELECT 1")
 	})},
-	{"invariant on unchanged rows", `vacuous: not tested in any of 20 runs: invariant`, checkOf(func(t *rapid.T, c *dbtest.Cluster) {
-		c.Inject(fault.Fault{Kind: fault.Pause, Target: fault.Node("n2"), For: time.Millisecond})
-		mustExec(t, c.DB(east), "SELECT n FROM counter")
-	})},
+	{"invariant on no rows", `vacuous: not tested.*never returned a row`, func(t *testing.T) {
+		cfg := dbtest.Config{Setup: counter.Setup, Always: []string{"SELECT n > 0 FROM counter WHERE id + n < 0"}}
+		dbtest.Run(t, cfg, func(t *testing.T, c *dbtest.Cluster) { mustExec(t, c.DB(east), increment) })
+	}},
 	{"fault after the work", `vacuous: .*fault.Crash.* never had an effect on the application`, runOf(func(t *testing.T, c *dbtest.Cluster) {
 		mustExec(t, c.DB(east), increment)
 		c.Inject(fault.Fault{Kind: fault.Crash, Target: fault.Node("n1")})

@@ -8,8 +8,10 @@ import (
 	"testing"
 
 	"simulacrum/cluster/fixture"
+	"simulacrum/internal/app/alwaysjudge"
 	"simulacrum/simtest/dbtest/internal/bubble"
 	"simulacrum/simtest/dbtest/internal/stepper"
+	"simulacrum/simtest/run"
 )
 
 // withSuite calls test with a suite of two tables, and a function that runs one statement as a case.
@@ -85,6 +87,15 @@ func TestSummaryNamesConfigInsteadOfFlags(t *testing.T) {
 			t.Errorf("got the summary %s", got)
 		}
 	})
+}
+
+func TestUntouchedInvariantOnlyWarns(t *testing.T) {
+	var c coverage
+	untouched := run.Obligation{Kind: "invariant", Name: "SELECT n > 0 FROM other", Evidence: alwaysjudge.Evaluations{}.Evidence()}
+	c.add(&stepper.Outcome{Statements: 1, Obligations: []run.Obligation{untouched}}, new(faultQueue))
+	if err := c.check(); err != nil || !strings.Contains(c.String(), "not tested: "+untouched.Title()) {
+		t.Errorf("got %v, and the summary %s", err, &c)
+	}
 }
 
 func TestDamagedSnapshots(t *testing.T) {

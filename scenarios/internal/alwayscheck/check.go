@@ -112,7 +112,7 @@ func (x Check) evaluations(r *always.Result, definitions map[string][]string, re
 	}
 	reads := alwaysjudge.NewReads(r.Query, columns, definitions, renamingViews...)
 	e.Changed, e.Unchanged = reads.Sum(columns, updates)
-	if !r.FoundRows {
+	if !r.Values.FoundRows {
 		e.Declined, e.Discarded = x.inserts().Reached(columns, reads)
 	}
 	if r.Broken != nil {
