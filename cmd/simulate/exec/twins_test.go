@@ -112,7 +112,7 @@ var exampleTwins = []twin{
 	{name: "booking", fixed: `"book.sql" => "book-fixed.sql"`, want: "broken at", slow: []mode{editedScenario(examples+"booking", "booking.toml")}},
 	{name: "payments", fixed: "-fixed=false => -fixed=true", want: "broken at", slow: []mode{paymentsExample}},
 	{name: "node", bug: "first.rowCount === 1 => true", want: "finding", slow: onBoth(nodeExample)},
-	{name: "transfer", bug: "err != nil || tag.RowsAffected() == 0 { => err != nil {", want: "alice has 40", slow: []mode{transferExample}},
+	{name: "transfer", bug: "err != nil || tag.RowsAffected() == 0 { => err != nil {", want: "committed twice", slow: []mode{transferExample}},
 	{name: "shop that loses an update", bug: "-bug=lost-update", want: "[rapid] failed", slow: []mode{shopExample}},
 	{name: "shop that charges twice", bug: "-bug=double-payment", want: "[rapid] failed", slow: []mode{shopExample}},
 	{name: "shop that loses an order", bug: "-bug=lost-order", want: "[rapid] failed", slow: []mode{shopExample}},
