@@ -49,15 +49,13 @@ func racySystem(fixed bool) *System {
 	return s
 }
 
-// One run in twenty has the race. Pausing the client does not change that, but a hold in the critical section does.
-func TestKeepWidensARace(t *testing.T) {
+// One run in twenty has the race.
+func TestRareRaceIsKeptAndThenGone(t *testing.T) {
 	soak.Slow(t)
 	buggy := racySystem(false)
 	storeFailureOf(t, buggy)
 	expectOf(t, buggy, "keep -jobs 1 -budget 3s -o kept.toml run", run.ExitOK, "kept as")
-	if text, _ := os.ReadFile("kept.toml"); !strings.Contains(string(text), "wait: worker/sleep") {
-		t.Errorf("the failures do not depend on a hold:\n%s", text)
-	}
+	expectOf(t, buggy, "recheck kept.toml", run.ExitSafety, "still there")
 	expectOf(t, racySystem(true), "recheck kept.toml", run.ExitOK, "gone")
 }
 
