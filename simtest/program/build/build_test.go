@@ -217,7 +217,7 @@ func TestOwnFilesStay(t *testing.T) {
 		"lib/lib.x_linux.go": "//go:build unix\n// +build unix\n\npackage lib\nvar Name = `of the library`",
 	}
 	workspace := maps.Clone(module)
-	workspace["app/go.mod"], workspace["go.work"] = goMod("example.test/app", ""), "go 1.26\nuse (\n./app\n./lib\n)\n"
+	workspace["app/go.mod"], workspace["go.work"] = goMod("example.test/app", ""), "go 1.26\nuse (\napp\n\"./lib/\" // any spelling\n)\n"
 	for _, f := range []files{module, workspace} {
 		dir := f.write(t, t.TempDir())
 		_, program := simulateBuild(t, filepath.Join(dir, "app"), run.ExitOK, "-tags", "mine", ".")

@@ -3,13 +3,14 @@ package build
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"golang.org/x/mod/modfile"
 
 	"simulacrum/sim/guest/overlay"
 )
@@ -74,43 +75,35 @@ func (g *gocmd) replace(scratch string, m *module, dir string) error {
 	return err
 }
 
-// workspace writes the user's workspace once more, at another place.
+// workspace writes a copy of the user's go.work in which all folders are absolute. It does not use
+// go work edit, which finds a folder only if it is spelled in the canonical way.
 func (g *gocmd) workspace(file string) error {
-	text, err := g.run("work", "edit", "-json", g.work)
+	text, err := os.ReadFile(g.work)
 	if err != nil {
 		return err
 	}
-	var w struct {
-		Use     []struct{ DiskPath string }
-		Replace []replacement
-	}
-	if err := json.Unmarshal([]byte(text), &w); err != nil {
+	w, err := modfile.ParseWork(g.work, text, nil)
+	if err != nil {
 		return err
 	}
-	if err := copyFile(g.work, file); err != nil {
-		return err
+	// In both directives, the folder is the last word of the line.
+	makeAbsolute := func(line *modfile.Line, folder string) {
+		if !filepath.IsAbs(folder) {
+			line.Token[len(line.Token)-1] = modfile.AutoQuote(filepath.Join(filepath.Dir(g.work), folder))
+		}
+	}
+	for _, u := range w.Use {
+		makeAbsolute(u.Syntax, u.Path)
+	}
+	for _, r := range w.Replace {
+		if r.New.Version == "" {
+			makeAbsolute(r.Syntax, r.New.Path)
+		}
 	}
 	if err := copyFile(g.work+".sum", file+".sum"); err != nil && !os.IsNotExist(err) {
 		return err
 	}
-	home := filepath.Dir(g.work)
-	var edits []string
-	for _, u := range w.Use {
-		if !filepath.IsAbs(u.DiskPath) {
-			edits = append(edits, "-dropuse="+u.DiskPath, "-use="+filepath.Join(home, u.DiskPath))
-		}
-	}
-	for _, r := range w.Replace {
-		if r.New.Version == "" && !filepath.IsAbs(r.New.Path) {
-			edits = append(edits, "-replace="+r.Old.String()+"="+filepath.Join(home, r.New.Path))
-		}
-	}
-	if len(edits) > 0 {
-		if _, err := g.run(append(append([]string{"work", "edit"}, edits...), file)...); err != nil {
-			return err
-		}
-	}
-	return nil
+	return os.WriteFile(file, modfile.Format(w.Syntax), 0o666)
 }
 
 func copyFile(from, to string) error {
