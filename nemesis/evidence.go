@@ -129,6 +129,8 @@ func (r Report) Shortfall(topo Topology, end time.Duration) Shortfall {
 		s = Shortfall{What: "it had no effect: " + r.Nothing, Remedy: "run more seeds, or make it longer or stronger", ByChance: true}
 	case r.Done < f.Times:
 		s = Shortfall{What: fmt.Sprintf("only %d of its %d repetitions began", r.Done, f.Times), Remedy: "lower times, or " + widenWindow, ByChance: triggered || f.hasRoles()}
+	case len(r.idleParameters) > 0:
+		return r.idleShortfall()
 	default:
 		return Shortfall{}
 	}

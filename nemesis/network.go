@@ -336,6 +336,7 @@ func (r *Runner) degrade(x *running, o *occurrence) {
 		}
 	}
 	o.holdLinks(effects)
+	x.degradations = append(x.degradations, effects...)
 }
 
 // hasUnknownVictim reports whether the run chooses the target. All its links then count as dead.

@@ -42,6 +42,8 @@ type Report struct {
 	Hits []Hit
 	// Nothing says why, if it changed nothing.
 	Nothing string
+
+	idleParameters []string // of a degradation: see idleParameters
 }
 
 // spared reports whether a fault that loses data at once has left all its disks intact.
@@ -85,6 +87,8 @@ type Runner struct {
 
 // running is one fault of the plan and what it did.
 type running struct {
+	degradations []Effect // of all repetitions
+
 	Fault  // as it was last done: Any is who had reached the probe
 	report Report
 	active []*occurrence // those repetitions that are in force
@@ -291,6 +295,7 @@ func (r *Runner) Reports() []Report {
 	for _, x := range r.reported {
 		rep := x.report
 		rep.Hits = slices.Clone(rep.Hits)
+		rep.idleParameters = idleParameters(x.degradations)
 		for i, o := range x.begun {
 			for _, e := range o.evidence {
 				rep.Hits[i].evidence = append(rep.Hits[i].evidence, e.settled())

@@ -59,16 +59,22 @@ func (n *ports) reportBound(port uint16) {
 	}
 }
 
-// bind makes f a UDP socket. Port 0 asks for any free port.
+// bind makes f a UDP socket. Port 0 asks for any free port. Two sockets can share a port only if they
+// have the same option for that.
 func (n *ports) bind(f *file, at place) errno {
 	if at.port == 0 {
 		at.port = n.free()
 	}
-	reusable := f.reusesPort() || f.options[optionReuseAddress] != 0
-	if slices.ContainsFunc(n.sockets, func(o *socket) bool { return o.overlaps(at) && !(o.reusable && reusable) }) {
+	s := &socket{place: at, reusesPort: f.reusesPort(), reusesAddress: f.options[optionReuseAddress] != 0}
+	conflicts := func(o *socket) bool {
+		shared := o.reusesPort && s.reusesPort || o.reusesAddress && s.reusesAddress
+		return o.overlaps(at) && !shared
+	}
+	if slices.ContainsFunc(n.sockets, conflicts) {
 		return eADDRINUSE
 	}
-	f.kind, f.socket = datagrams, &socket{place: at, reusable: reusable}
+	f.kind, f.socket = datagrams, s
+	f.applyOptions()
 	n.sockets = append(n.sockets, f.socket)
 	n.reportBound(at.port)
 	return 0
@@ -84,7 +90,7 @@ func (g *guest) dial(f *file, from, to place) errno {
 		return g.unreachable(to)
 	}
 	f.kind, f.conn = stream, c
-	f.applyKeepAlive()
+	f.applyOptions()
 	return 0
 }
 

@@ -7,17 +7,19 @@ import (
 	"github.com/tetratelabs/wazero/api"
 
 	"simulacrum/sim/env"
+	"simulacrum/sim/network"
 )
 
-// socket is a UDP port. Datagrams to one machine share a connection of the simulated network: its faults delay them, and lose those that are
-// under way when it breaks. None arrives twice.
+// socket is a UDP port.
 type socket struct {
 	place
-	reusable bool  // SO_REUSEPORT or SO_REUSEADDR
-	err      errno // that the next call returns
-	peer     place // of a dialled socket, which hears no other; zero: none
-	queue    []datagram
-	queued   int // bytes, with datagramCost for each
+	reusesPort, reusesAddress bool // SO_REUSEPORT and SO_REUSEADDR when it was bound
+
+	noFragments bool  // see optionMTUDiscover
+	err         errno // that the next call returns
+	peer        place // of a dialled socket, which hears no other; zero: none
+	queue       []datagram
+	queued      int // bytes, with datagramCost for each
 }
 
 type datagram struct {
@@ -33,21 +35,34 @@ const (
 	datagramCost = 256
 )
 
-// route is the connection over which datagrams leave for one machine. It implements env.Handler.
-type route struct {
-	link   env.Conn
-	broken bool
+// datagramNetwork is the part of network.Endpoint that env.Env lacks.
+type datagramNetwork interface {
+	SendDatagram(peer string, d network.Datagram)
+	ListenDatagrams(receive func(from string, m env.Message) bool)
 }
 
-// Decode implements env.Handler.
-func (r *route) Decode(b []byte) (env.Message, error) { return decode(b) }
+// listenDatagrams connects the ports to the datagrams of the network, if the environment has them.
+func (n *ports) listenDatagrams() {
+	e := n.env
+	for {
+		if endpoint, ok := e.(datagramNetwork); ok {
+			n.endpoint = endpoint
+			break
+		}
+		wrapper, ok := e.(interface{ Unwrap() env.Env })
+		if !ok {
+			return
+		}
+		e = wrapper.Unwrap()
+	}
+	n.endpoint.ListenDatagrams(func(from string, m env.Message) bool {
+		s := m.(*segment)
+		defer n.wake()
+		return n.deliver(place{n.hosts.Address(from), s.b}, place{n.own(), s.a}, s.data)
+	})
+}
 
-// Receive implements env.Handler. Answers come by a route of the peer's.
-func (r *route) Receive(env.Conn, env.Message) {}
-
-// Closed implements env.Handler.
-func (r *route) Closed(env.Conn, error) { r.broken = true }
-
+// socket returns a UDP socket that overlaps with a place, or nil.
 func (n *ports) socket(at place) *socket {
 	for _, s := range n.sockets {
 		if s.overlaps(at) {
@@ -72,8 +87,8 @@ func (s *socket) takeError() (e errno) {
 	return e
 }
 
-// send sends a datagram without waiting. Only a closed port of the same machine is reported, by the
-// next call on a connected socket.
+// send sends a datagram without waiting. A closed port is reported by a later call, if the socket is
+// connected.
 func (g *guest) send(s *socket, source Address, to place, p []byte) errno {
 	n := &g.net
 	from, to := n.route(place{source, s.port}, to)
@@ -92,29 +107,47 @@ func (g *guest) send(s *socket, source Address, to place, p []byte) errno {
 		}
 	case !known:
 		return g.unreachable(to)
+	case s.noFragments && len(p) > network.MaxUnfragmented:
+		return eMSGSIZE
+	case n.endpoint == nil:
+		return g.unsupported("UDP between machines")
 	case n.hosts.services[peer] == nil: // a service has no UDP ports
-		n.sendRemote(peer, from, to, p)
+		n.sendRemote(s, peer, to, p)
 	}
 	return 0
 }
 
-func (n *ports) sendRemote(peer string, from, to place, p []byte) {
-	r := n.routes[peer]
-	if r == nil || r.broken {
-		if n.routes == nil {
-			n.routes = map[string]*route{}
+// sendRemote sends a datagram to another machine.
+func (n *ports) sendRemote(s *socket, peer string, to place, p []byte) {
+	d := network.Datagram{Message: &segment{kind: segDatagram, a: to.port, b: s.port, data: slices.Clone(p)}, Payload: len(p)}
+	if s.connected() {
+		d.Refused = func() {
+			s.err = eCONNREFUSED
+			n.wake()
 		}
-		r = &route{}
-		r.link, n.routes[peer] = n.env.Dial(peer, r), r
 	}
-	_ = r.link.Send(&segment{kind: segDatagram, a: to.port, b: from.port, data: slices.Clone(p)})
+	n.endpoint.SendDatagram(peer, d)
 }
 
-// deliver passes a datagram to its socket, and reports whether there is one.
+// deliver passes a datagram to its socket, and reports whether there is one. As on Linux, a connected
+// socket comes before one that is only bound, and of equal ones the newest gets all unless they share
+// the port with SO_REUSEPORT.
 func (n *ports) deliver(from, to place, data []byte) bool {
-	s := n.socket(to)
-	if s == nil || s.connected() && s.peer != from {
+	best := bestMatches(n.sockets, func(s *socket) int {
+		switch {
+		case !s.overlaps(to), s.connected() && s.peer != from:
+			return noMatch
+		case s.connected():
+			return connectedMatch
+		}
+		return s.match()
+	})
+	if len(best) == 0 {
 		return false
+	}
+	s := best[len(best)-1]
+	if s.reusesPort {
+		s = best[n.share(from, len(best))]
 	}
 	s.enqueue(datagram{from, to.address, data})
 	return true

@@ -40,14 +40,3 @@ func (f *file) keepAlive() network.KeepAlive {
 	}
 	return k
 }
-
-// applyKeepAlive passes the options of a TCP connection to the network. A tunnel has no probes: its
-// Stream detects a lost server.
-func (f *file) applyKeepAlive() {
-	if f.kind != stream {
-		return
-	}
-	if link, ok := f.conn.link.(*network.Conn); ok {
-		link.SetKeepAlive(f.keepAlive())
-	}
-}

@@ -3,8 +3,11 @@ package guest
 import (
 	"encoding/binary"
 	"fmt"
+	"time"
 
 	"github.com/tetratelabs/wazero/api"
+
+	"simulacrum/sim/network"
 )
 
 // socketOption is the level of an option in the upper half and its name in the lower, with the
@@ -27,6 +30,7 @@ const (
 	optionKeepCount    = levelTCP | 6
 	optionUserTimeout  = levelTCP | 18
 	optionPacketInfo   = levelIP | 8
+	optionMTUDiscover  = levelIP | 10
 	optionReceiveTTL   = levelIP | 12
 	optionPacketInfo6  = levelIPv6 | 49
 	optionReceiveHops  = levelIPv6 | 51
@@ -46,7 +50,7 @@ func (o socketOption) initial() (value uint32, ok bool) {
 		levelTCP | 3, levelTCP | 9, // TCP_CORK, TCP_DEFER_ACCEPT
 		levelTCP | 23, levelTCP | 25, levelTCP | 30: // TCP_FASTOPEN, TCP_NOTSENT_LOWAT, TCP_FASTOPEN_CONNECT
 		return 0, true
-	case levelTCP | 1, levelTCP | 12, levelIP | 10, levelIPv6 | 23: // TCP_NODELAY, TCP_QUICKACK, IP_MTU_DISCOVER, IPV6_MTU_DISCOVER
+	case levelTCP | 1, levelTCP | 12, optionMTUDiscover, levelIPv6 | 23: // TCP_NODELAY, TCP_QUICKACK, IPV6_MTU_DISCOVER
 		return 1, true
 	case optionKeepIdle:
 		return defaultKeepIdle, true
@@ -58,6 +62,22 @@ func (o socketOption) initial() (value uint32, ok bool) {
 		return socketBuffer, true
 	}
 	return 0, false
+}
+
+// applyOptions makes the options of a connection or a UDP socket take effect.
+func (f *file) applyOptions() {
+	const discoveryDo, discoveryProbe = 2, 3 // the values of IP_MTU_DISCOVER that forbid fragments
+	switch f.kind {
+	case datagrams:
+		mode := f.options[optionMTUDiscover]
+		f.socket.noFragments = mode == discoveryDo || mode == discoveryProbe
+	case stream:
+		f.conn.userTimeout = time.Duration(f.options[optionUserTimeout]) * time.Millisecond
+		f.conn.applyTimeouts()
+		if link, ok := f.conn.link.(*network.Conn); ok { // a tunnel's Stream detects a lost server itself
+			link.SetKeepAlive(f.keepAlive())
+		}
+	}
 }
 
 // reusesPort reports whether the socket has SO_REUSEPORT set.
@@ -107,7 +127,7 @@ func sockOption(g *guest, m api.Memory, a []uint64) errno {
 			f.options = map[socketOption]uint32{}
 		}
 		f.options[option] = value
-		f.applyKeepAlive()
+		f.applyOptions()
 		return 0
 	}
 	return g.unsupported("socket option " + option.String())

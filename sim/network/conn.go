@@ -30,11 +30,13 @@ type Conn struct {
 	index    int // in ep.conns, while listed
 	listed   bool
 	out      stream
+	timeouts Timeouts
 
 	lastHeard sim.Time   // when the peer's last data or acknowledgement arrived
 	keepAlive *keepAlive // nil: no probes
 
 	// Of the dialer, until its dial is answered.
+	dialedAt    sim.Time
 	dialTimeout sim.EventID
 	synRTO      time.Duration
 }
@@ -43,6 +45,7 @@ var _ env.Conn = (*Conn)(nil)
 
 func (ep *Endpoint) newConn(id uint64, peer *node, h env.Handler) *Conn {
 	c := &Conn{net: ep.net, id: id, ep: ep, peerNode: peer, handler: h}
+	c.timeouts = Timeouts{Dial: ep.net.cfg.DialTimeout, Data: ep.net.cfg.Timeout}
 	c.out = stream{net: ep.net, from: c, link: ep.net.link(ep.node, peer)}
 	c.list()
 	return c
@@ -66,10 +69,8 @@ func (ep *Endpoint) Dial(peer string, h env.Handler) env.Conn {
 	c := ep.newConn(n.conns<<1, n.node(peer), h)
 	c.synRTO = n.cfg.SynRTO
 	ep.proc.Charge(env.ClassMessage, 1)
-	c.dialTimeout = ep.proc.Schedule(n.cfg.DialTimeout, "net.dial timeout", func() {
-		n.stats.Unreachable++
-		c.fail(env.ErrUnreachable)
-	})
+	c.dialedAt = n.sim.Now()
+	c.armDialTimeout()
 	c.sendSyn()
 	return c
 }

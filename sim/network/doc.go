@@ -11,6 +11,8 @@
 //	stream  one direction of a connection: segments in order, each an event of the
 //	        receiving process, or kept back while the link is cut.
 //	packet  what stands outside streams: dials (SYN), refusals and resets (RST).
+//	flight  one copy of a Datagram, which is lost, duplicated and reordered for its
+//	        receiver to see.
 //
 // Fault model, after TCP over IP. Under a connection, packets are lost, doubled,
 // overtaken and flipped. What the process sees of that:
@@ -23,7 +25,7 @@
 //   - A flipped bit that TCP did not notice is caught by the frame's checksum: the
 //     receiver gets ErrCorrupt, the sender ErrReset.
 //   - A cut that drops stalls streams. When it heals they go on after a while
-//     (retransmission backs off), unless Config.Timeout has passed: then the sender
+//     (retransmission backs off), unless its Timeouts have passed: then the sender
 //     alone gets ErrUnreachable, and the other end is half open. A sender whose
 //     acknowledgements are cut off breaks in the same way, though what it sent was
 //     delivered. A cut that holds delivers everything when it heals; it breaks

@@ -14,6 +14,9 @@ type Endpoint struct {
 	conns  []*Conn // alive, or closed and not yet finished by the host
 	silent bool    // it dies by a loss of power
 
+	receiveDatagram func(from string, m env.Message) bool
+	datagrams       []flight // that have arrived, and wait for the process
+
 	// Bytes that wait here to be sent, and that are on their way here or unread.
 	// Both change in other processes' events as well; the process is told of the
 	// sum in its own, where it may run out of memory.

@@ -109,6 +109,54 @@ func (n *Network) VisitCuts(fn func(from, to []string)) {
 type degrade struct {
 	effect
 	LinkFault
+	acted params
+}
+
+// params is a set of the fields of LinkFault.
+type params uint8
+
+const (
+	paramLoss params = 1 << iota
+	paramDuplicate
+	paramReorder
+	paramCorrupt
+	paramDelay // also Jitter
+	paramBandwidth
+)
+
+// addDelays adds the fault's delay for one message and lowers its speed. It reports whether the fault
+// does either.
+func (d *degrade) addDelays(l *link, delay *time.Duration, speed *int64) (touched bool) {
+	if d.Delay > 0 || d.Jitter > 0 {
+		*delay += d.Delay + draw(l.fates, d.Jitter)
+		d.acted |= paramDelay
+		touched = true
+	}
+	if d.Bandwidth > 0 && d.Bandwidth < *speed {
+		*speed = d.Bandwidth
+		d.acted |= paramBandwidth
+		touched = true
+	}
+	return touched
+}
+
+// IdleParameters returns the parameters of a degradation that have changed nothing that a process can
+// observe, by their names in a plan.
+func (d *degrade) IdleParameters() (names []string) {
+	for _, p := range []struct {
+		name  string
+		isSet bool
+		param params
+	}{
+		{"loss", d.Loss > 0, paramLoss}, {"dup", d.Duplicate > 0, paramDuplicate}, {"reorder", d.Reorder > 0, paramReorder},
+		{"corrupt", d.Corrupt > 0, paramCorrupt}, {"delay", d.Delay > 0, paramDelay}, {"jitter", d.Jitter > 0, paramDelay},
+		{"bandwidth", d.Bandwidth > 0, paramBandwidth},
+	} {
+		if p.isSet && d.acted&p.param == 0 {
+			names = append(names, p.name)
+		}
+	}
+	return names
 }
 
 func (d *degrade) apply(l *link) { l.degrade = append(l.degrade, d) }

@@ -20,6 +20,10 @@ type link struct {
 	idleAt   sim.Time
 	traffic  *Traffic // of the pair of regions
 
+	datagramsSent    uint64
+	datagramsArrived uint64   // the highest sequence number
+	lastDatagram     sim.Time // the latest arrival, without the delays of faults
+
 	placed bool // the locations of both ends are known
 
 	// The faults in force, as of epoch.
@@ -109,42 +113,43 @@ type trip struct {
 	flip    uint64 // a draw: which bit
 }
 
-// travel puts size bytes on the link, no sooner than at. Lost bytes are sent again
-// (which takes time) if the sender does so.
-func (l *link) travel(at sim.Time, size int64, again bool) trip {
+// travel puts size bytes on the link, no sooner than at. The sender retransmits lost bytes for up to
+// retryFor, which is 0 for a packet outside of streams.
+func (l *link) travel(at sim.Time, size int64, retryFor time.Duration) trip {
 	l.refresh()
 	if len(l.degrade) > 0 {
-		return l.travelDegraded(at, size, again)
+		return l.travelDegraded(at, size, retryFor)
 	}
 	start := max(at, l.idleAt)
 	l.idleAt = start.Add(time.Duration(size * 1e9 / l.speed))
 	return trip{arrival: l.idleAt.Add(l.base + l.noise())}
 }
 
-func (l *link) travelDegraded(at sim.Time, size int64, again bool) trip {
+// travelDegraded is travel on a link with faults. It records which of their parameters have acted.
+func (l *link) travelDegraded(at sim.Time, size int64, retryFor time.Duration) trip {
 	speed, delay, copies := l.speed, l.base+l.noise(), int64(1)
 	var t trip
 	for _, f := range l.degrade {
-		touched := f.Delay > 0 || f.Jitter > 0
-		delay += f.Delay + draw(l.fates, f.Jitter)
-		if f.Bandwidth > 0 && f.Bandwidth < speed {
-			speed, touched = f.Bandwidth, true
-		}
+		touched := f.addDelays(l, &delay, &speed)
 		if l.happens(f.Reorder) {
 			delay += draw(l.fates, 4*l.base+2*time.Millisecond)
+			f.acted |= paramReorder
 			touched = true
 		}
-		if l.happens(f.Duplicate) {
+		if l.happens(f.Duplicate) { // the receiver discards the copy, so the parameter has not acted
 			copies++
 			l.net.stats.Duplicated++
 			touched = true
 		}
-		if again && l.happens(f.Corrupt) {
+		if retryFor > 0 && l.happens(f.Corrupt) {
+			f.acted |= paramCorrupt
 			t.corrupt, t.flip, touched = true, l.fates.Uint64(), true
 		}
-		for rto := l.rto(); l.happens(f.Loss); rto *= 2 {
+		for rto := l.rto(); l.happens(f.Loss); rto = min(2*rto, maxRTO) {
+			f.acted |= paramLoss
 			touched = true
-			if delay += rto; !again || delay > l.net.cfg.Timeout {
+			delay += rto
+			if delay > retryFor {
 				t.lost = true
 				break
 			}

@@ -110,6 +110,8 @@ type packet struct {
 	proc   *sim.Proc // whose event the arrival is; nil: the world's
 	arrive func()
 	lost   func() // may be nil
+	// ordered is set for a datagram that a cut has held, which keeps its place among the others.
+	ordered bool
 }
 
 // packetSize is the length of a packet on the wire, in bytes.
@@ -122,10 +124,14 @@ func (n *Network) send(p *packet) {
 		return
 	}
 	now := n.sim.Now()
-	trip := l.travel(now, packetSize, false)
+	trip := l.travel(now, packetSize, 0)
 	if trip.lost {
 		n.lose(p)
 		return
+	}
+	if p.ordered {
+		l.lastDatagram = max(trip.arrival, l.lastDatagram+1)
+		trip.arrival = l.lastDatagram
 	}
 	d := trip.arrival.Sub(now)
 	if p.proc == nil {

@@ -41,6 +41,8 @@ type stream struct {
 	timeout    sim.EventID
 	label      string // of the last message, and its counters
 	count      *Traffic
+
+	unackedSince sim.Time // when timeout was armed
 }
 
 // push adds a segment at the end of the line.
@@ -110,7 +112,7 @@ func (st *stream) depart(s *segment) bool {
 	if st.from.ep.proc.Alive() {
 		at = max(at, st.from.ep.proc.Ready())
 	}
-	t := st.link.travel(at, s.size, true)
+	t := st.link.travel(at, s.size, st.from.timeouts.Data)
 	if len(st.link.degrade) > 0 {
 		st.link.hamper(st)
 	}
@@ -309,12 +311,6 @@ func (st *stream) askForAck() {
 	st.armTimeout()
 }
 
-func (st *stream) armTimeout() {
-	if st.timeout == 0 && st.motion != over {
-		st.timeout = st.from.ep.proc.Schedule(st.net.cfg.Timeout, "net.timeout", st.timedOut)
-	}
-}
-
 func (st *stream) disarmTimeout() {
 	st.net.sim.Cancel(st.timeout)
 	st.timeout = 0
@@ -340,7 +336,7 @@ func (st *stream) goAstray() {
 	}
 	st.ghost, st.motion = true, stray
 	st.armTimeout()
-	t := st.link.travel(n.sim.Now(), packetSize, false)
+	t := st.link.travel(n.sim.Now(), packetSize, 0)
 	n.sim.Schedule(t.arrival.Sub(n.sim.Now()), "net.stray", st.strayed)
 }
 
