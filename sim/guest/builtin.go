@@ -10,7 +10,7 @@ type content struct {
 	data []byte
 	fill func(p []byte) // if not nil, the file is endless
 
-	executable bool
+	executable, readOnly bool
 }
 
 // status returns the status of the file under a name.
@@ -21,6 +21,9 @@ func (c *content) status(name string) status {
 	s := specialStatus(name, typeRegular, 0o644)
 	if c.executable {
 		s.Perm = 0o755
+	}
+	if c.readOnly {
+		s.Perm = 0o444
 	}
 	s.size = int64(len(c.data))
 	return s
@@ -59,11 +62,11 @@ func (g *guest) builtInFile(name string) *content {
 	if standardStream(name) >= 0 || g.cfg.Taps[name] != nil && path.Dir(name) == "/dev" {
 		return &content{}
 	}
-	return nil
+	return g.kernelFile(name)
 }
 
 // builtInNames returns the entries of a directory that every machine has, or nil for any other.
-func builtInNames(dir string) []string {
+func (g *guest) builtInNames(dir string) []string {
 	switch dir {
 	case "/":
 		return []string{"dev", "etc"}
@@ -72,5 +75,5 @@ func builtInNames(dir string) []string {
 	case "/etc":
 		return []string{"group", "hosts", "passwd", "resolv.conf"}
 	}
-	return nil
+	return g.kernelNames(dir)
 }

@@ -2,7 +2,6 @@ package guest
 
 import (
 	"fmt"
-	"path"
 
 	"github.com/tetratelabs/wazero/api"
 )
@@ -73,15 +72,6 @@ func (g *guest) reportLimit(kind LimitKind, detail string) {
 func (g *guest) unsupported(what string) errno {
 	g.reportLimit(LimitCall, what)
 	return eNOSYS
-}
-
-// reportKernelFile reports a limit if the resolution of a name has reached /proc or /sys, and the
-// program has not provided them. rest is the remainder of the name.
-func (g *guest) reportKernelFile(n entry, rest string) {
-	if !n.exists() && (n.path == "/proc" || n.path == "/sys") {
-		name := path.Join(n.path, rest)
-		g.reportLimit(LimitKernelFile, name[:min(len(name), maxLimitDetail)])
-	}
 }
 
 // limitReached(kind, *detail, length)

@@ -373,7 +373,10 @@ func fdReadDir(g *guest, m api.Memory, a []uint64) errno {
 		if err != nil {
 			return g.failed(err)
 		}
-		names = append(names, builtInNames(f.path)...)
+		if g.kernelNames(f.path) != nil { // Linux has many more entries
+			g.reportLimit(LimitKernelFile, f.path)
+		}
+		names = append(names, g.builtInNames(f.path)...)
 		slices.Sort(names)
 		f.names = slices.Compact(names)
 		g.orderEntries(f.names)

@@ -47,7 +47,7 @@ func (g *guest) lstat(name string) (status, errno) {
 	if c := g.builtInFile(name); c != nil {
 		return c.status(name), 0
 	}
-	if builtInNames(name) != nil {
+	if g.builtInNames(name) != nil {
 		return specialStatus(name, typeDirectory, 0o755), 0
 	}
 	if e := g.failed(err); e != eNOENT {
