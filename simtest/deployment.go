@@ -209,6 +209,7 @@ func (d *deployment) Target() nemesis.Target {
 func (d *deployment) Start() { d.world.Boot() }
 
 // Work implements harness.Driver. The time for recovery starts when the operator's requests have drained.
+// Client programs may continue beyond the duration: see awaitLivenessBound.
 func (d *deployment) Work() {
 	if d.system.Finished != nil {
 		d.run.While(sim.Time(d.run.Duration), func() bool { return !d.system.Finished(d.world) })
@@ -225,6 +226,7 @@ func (d *deployment) Work() {
 		end += d.run.Duration - d.run.Healed
 	}
 	d.run.Advance(max(sim.Time(end), d.run.Sim.Now()))
+	d.awaitLivenessBound()
 }
 
 // Drive implements harness.Driver.
@@ -236,6 +238,25 @@ type concludingMonitor interface {
 	Conclude(*harness.Outcome) (caveats []string)
 	// Doubts returns run.Result.Doubts. It is called after Conclude.
 	Doubts() []run.Doubt
+}
+
+// startMonitor is a Monitor whose nodes may wait for each other before they start.
+type startMonitor interface {
+	// MissingNode explains why some node has never started, or returns "".
+	MissingNode() string
+}
+
+// doubtLiveness makes a lack of progress unknown if the scenario has kept a node from starting.
+func (d *deployment) doubtLiveness(o *harness.Outcome, verdicts []checker.Verdict) {
+	m, ok := d.monitor.(startMonitor)
+	if !ok || m.MissingNode() == "" {
+		return
+	}
+	for i, v := range verdicts {
+		if v.Valid == checker.Violation && slices.Contains(o.Setup.LivenessChecks, v.Check) {
+			verdicts[i] = checker.Verdict{Check: v.Check, Valid: checker.Unknown, Summary: m.MissingNode() + ", which may explain this: " + v.Summary}
+		}
+	}
 }
 
 // Judge implements harness.Deployment.
@@ -251,6 +272,7 @@ func (d *deployment) Judge(o *harness.Outcome) []checker.Verdict {
 	if m, ok := d.monitor.(concludingMonitor); ok {
 		d.warnings = append(d.warnings, m.Conclude(o)...)
 	}
+	d.doubtLiveness(o, verdicts)
 	for i := range verdicts {
 		if v := &verdicts[i]; v.Valid == checker.Violation && slices.Contains(o.Setup.LivenessChecks, v.Check) {
 			v.Details = append(v.Details, "what the goroutines wait for at the end of the run:\n"+d.monitor.Stacks())

@@ -77,6 +77,29 @@ func (d *deployment) checkLiveness(o *harness.Outcome) checker.Verdict {
 	return v
 }
 
+// awaitLivenessBound keeps client programs working while some kind of request or some key has not been
+// served since healing, until the liveness bound has passed. They have no Probe, so a run that ended
+// sooner could not distinguish a dead cluster from a slow one.
+func (d *deployment) awaitLivenessBound() {
+	_, guests := d.monitor.(PatternMonitor)
+	if !guests || d.system.Client == nil || d.system.Probe != nil {
+		return
+	}
+	// The check needs several failed requests after the bound.
+	const step = time.Second
+	limit := sim.Time(d.recoveryStart()).Add(d.run.Liveness + max(step, d.run.Liveness/2))
+	for now := d.run.Sim.Now(); now < limit && !d.run.Cut && d.awaitsService(); now = now.Add(step) {
+		d.run.Advance(min(now.Add(step), limit))
+	}
+}
+
+// awaitsService reports whether more time can change the verdict on liveness.
+func (d *deployment) awaitsService() bool {
+	v := checker.LivenessByKind(d.run.Recorder.History(), d.recoveryStart(), int64(d.run.Liveness), int64(d.run.Sim.Now()))
+	hasOpenKeys := slices.ContainsFunc(v.Counts, func(c checker.Count) bool { return c.Name == "not retried" && c.N > 0 })
+	return v.Valid == checker.Unknown || v.Valid != checker.Violation && hasOpenKeys
+}
+
 // probeKeys has the living clients probe the keys that the workload has not both read and written
 // since healing, so that the liveness check has evidence on every key.
 func (d *deployment) probeKeys() {

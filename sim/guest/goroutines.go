@@ -93,8 +93,10 @@ func (g *guest) waitReason(t lineTable, reason uint64) string {
 	return string(text[:min(t.uint64(header+8), uint64(len(text)), 100)])
 }
 
-// reportEnding calls Config.Ending. An engine must call it before it releases the program's memory.
+// reportEnding calls Config.Ending, and settles Exit.Substitute. An engine must call it before it releases
+// the program's memory.
 func (g *guest) reportEnding() {
+	g.substitute = g.recentSubstitute()
 	if g.cfg.Ending != nil && g.control.memory != nil {
 		g.cfg.Ending(g.goroutines())
 	}

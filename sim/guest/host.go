@@ -196,6 +196,9 @@ func (c *linkedCall) call(g *guest, m api.Memory, a []uint64) {
 	g.inHost = true
 	a[0] = uint64(c.fn(g, m, a))
 	g.inHost = false
+	if g.substitute != nil && a[0] != 0 && errno(a[0]) != eAGAIN {
+		g.substitute = nil // this error is a likelier cause of what follows
+	}
 	if clock := g.control.clock; clock != nil {
 		clock.publish(g, m)
 	}

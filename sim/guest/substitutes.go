@@ -1,6 +1,13 @@
 package guest
 
-import "github.com/tetratelabs/wazero/api"
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tetratelabs/wazero/api"
+)
 
 // SubstituteKind classifies the code that a Substitute replaces. It determines which failures the
 // substitute can explain. Later kinds can explain more.
@@ -23,7 +30,25 @@ type Substitute struct {
 	Text string
 	Kind SubstituteKind
 	Test string // the Go test that started the goroutine, or ""
+	// Function is the portable function that runs, as a traceback names it. It is "" if the package only
+	// announces at its initialization that it differs.
+	Function string
 }
+
+// RecentSubstitute is a portable function that a goroutine has called within the last second, with no
+// failed system call since. If that goroutine now fails, the function's result is the likely cause.
+// Functions that only compute do not count, since they return what those for Linux would.
+type RecentSubstitute struct {
+	Substitute
+	// InInitializer is set if the initializer of a package made the call.
+	InInitializer bool
+
+	goroutine uint64
+	at        time.Duration
+}
+
+// recentSubstituteAge is well above the longest pause of a goroutine.
+const recentSubstituteAge = time.Second
 
 // substituteCall is the host call that package build adds to the functions of a substitute.
 const substituteCall = "substitute"
@@ -31,11 +56,47 @@ const substituteCall = "substitute"
 // maxSubstituteText limits the text that a program can put into a Substitute.
 const maxSubstituteText = 1000
 
+// initializerFrame matches the frames of the initializers of a package's variables and of its init functions.
+var initializerFrame = regexp.MustCompile(`\.init(\.\d+)? `)
+
 // substituteRan(*text, length, kind) reports a Substitute.
 func substituteRan(g *guest, m api.Memory, a []uint64) errno {
-	if g.cfg.Substitute != nil {
-		text := string(view(m, a[0], min(a[1], maxSubstituteText)))
-		g.cfg.Substitute(Substitute{Text: text, Kind: SubstituteKind(a[2]), Test: g.runningTest()})
+	if g.cfg.Substitute == nil {
+		return 0
 	}
+	s := Substitute{Text: string(view(m, a[0], min(a[1], maxSubstituteText))), Kind: SubstituteKind(a[2]), Test: g.runningTest()}
+	stack := (&Control{guest: g}).Stack()
+	if len(stack) > 0 {
+		s.Function, _ = splitFrame(stack[0])
+	}
+	if strings.HasSuffix(s.Function, ".init") { // the compiler's initializer of variables
+		s.Function = ""
+	}
+	if s.Function != "" && s.Kind != SubstituteComputes {
+		_, goroutine := g.control.running()
+		inInitializer := slices.ContainsFunc(stack, initializerFrame.MatchString)
+		g.substitute = &RecentSubstitute{Substitute: s, InInitializer: inInitializer, goroutine: goroutine, at: g.env.Mono()}
+	}
+	g.cfg.Substitute(s)
 	return 0
+}
+
+// recentSubstitute returns that of the running goroutine, or nil.
+func (g *guest) recentSubstitute() *RecentSubstitute {
+	s := g.substitute
+	if s == nil || g.env.Mono()-s.at > recentSubstituteAge {
+		return nil
+	}
+	if _, goroutine := g.control.running(); goroutine != s.goroutine {
+		return nil
+	}
+	return s
+}
+
+// Test returns the Go test of the goroutine that is in a host call, or "".
+func (c *Control) Test() string {
+	if !c.attached() {
+		return ""
+	}
+	return c.guest.runningTest()
 }

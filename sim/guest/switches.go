@@ -34,6 +34,9 @@ const (
 // testFailing() is called when a test is marked as failed.
 func testFailing(g *guest, _ api.Memory, _ []uint64) errno {
 	g.reportSwitches()
+	if g.cfg.TestFailing != nil {
+		g.cfg.TestFailing(g.runningTest(), g.recentSubstitute())
+	}
 	return 0
 }
 

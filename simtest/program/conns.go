@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -92,12 +93,48 @@ func (c *Conns) HTTP(method, node string, port uint16, path, body string) (statu
 	return a.StatusCode, string(b), err
 }
 
-// send sends a request as a scenario writes it: a line, or else a method, a path and a body. The
-// status of a line is 0.
+// The protocols of a scenario's requests.
+const (
+	protocolHTTP  = "http"
+	protocolLine  = "line"
+	protocolRedis = "redis"
+)
+
+func checkProtocol(protocol string) error {
+	if !slices.Contains([]string{"", protocolHTTP, protocolLine, protocolRedis}, protocol) {
+		return fmt.Errorf("protocol %q: use http, line or redis", protocol)
+	}
+	return nil
+}
+
+// checkRequest returns an error if a request, which may be "", is not a command that its protocol can send.
+func checkRequest(protocol, request string) (err error) {
+	if protocol == protocolRedis && request != "" {
+		_, err = splitCommand(request)
+	}
+	return err
+}
+
+// statusError returns the error for a response with a status of failure.
+func statusError(protocol string, status int, answer string) error {
+	switch {
+	case protocol != protocolRedis:
+		return fmt.Errorf("status %d: %s", status, firstLine(answer))
+	case status == redisNil:
+		return errors.New("the reply is nil")
+	}
+	return errors.New(firstLine(answer))
+}
+
+// send sends a request as a scenario writes it: a line, a command of Redis, or else a method, a path
+// and a body. The status of a line is 0.
 func (c *Conns) send(protocol, node string, port uint16, request string) (status int, answer string, err error) {
-	if protocol == "line" {
+	switch protocol {
+	case protocolLine:
 		answer, err = c.Line(node, port, request)
 		return 0, answer, err
+	case protocolRedis:
+		return c.command(node, port, request)
 	}
 	method, rest, _ := strings.Cut(request, " ")
 	path, body, _ := strings.Cut(rest, " ")

@@ -114,6 +114,10 @@ func (m *monitor) Conclude(o *harness.Outcome) []string {
 			o.Record(spec.Obligation{Kind: "upgrades", Name: title}, p.ofUpgrades(len(o.Scenario.Faults.Families) > 0))
 		}
 	}
+	if !o.Cut {
+		m.recordStarts(o)
+		m.warnOfUnusedNodes(o)
+	}
 	if m.unexplainedPanic != "" {
 		o.Record(spec.Obligation{Kind: "check", Name: panicsCheck}, run.Evidence{Status: run.StatusUnknown,
 			Text:   "an earlier disk error may or may not have caused this " + m.unexplainedPanic,

@@ -87,9 +87,17 @@ type failureDetector struct {
 	allowed allowedFailures
 	limits  limitTracker
 	tail    []byte
+	start   *nodeStart    // nil for a client
+	began   time.Duration // by Mono
 	// A broken handler panics on every request, so only the first panic is reported.
 	handlerPanicked bool
 	crashing        bool // the runtime has begun to print a panic or a fatal error
+}
+
+// beginsCrash reports whether a write begins the report of a panic or a fatal error. The runtime writes
+// these prefixes by themselves.
+func beginsCrash(text []byte) bool {
+	return string(text) == "panic: " || string(text) == "fatal error: "
 }
 
 // observe takes one write of the program to standard output or standard error, and reports or
@@ -99,8 +107,7 @@ func (d *failureDetector) observe(text []byte) {
 	if len(d.tail) > 2*tailSize {
 		d.tail = append(d.tail[:0], d.tail[len(d.tail)-tailSize:]...)
 	}
-	// The runtime writes these prefixes by themselves.
-	d.crashing = d.crashing || string(text) == "panic: " || string(text) == "fatal error: "
+	d.crashing = d.crashing || beginsCrash(text)
 	if d.handlerPanicked || !bytes.Contains(text, []byte(": panic serving ")) {
 		return
 	}
@@ -122,6 +129,7 @@ const (
 	byBitRot       = "by bit rot"
 	byDiskError    = "by an earlier disk error"
 	byNetworkError = "as a network error"
+	byEarlyStart   = "as a start before its peers were ready (wait-for prevents that)"
 )
 
 // diskReactionTime is how long after a disk error any panic counts as the program's reaction. It is
@@ -139,6 +147,10 @@ func (d *failureDetector) exited(exit *guest.Exit) {
 	// A fault alone explains nothing: most broken invariants are detected during one. The
 	// program must also name a network error as its reason.
 	blamesNetwork := networkError.MatchString(reason) || exit.Connected && endOfFile.MatchString(reason)
+	d.limits.preceding = exit.Substitute
+	if d.start != nil && !allowed {
+		d.start.lastExit, d.start.lastError = time.Duration(world.Simulation(d.env).Now()), firstLine(reason)
+	}
 	switch {
 	case allowed, exit.DiskFailed && diskError.MatchString(reason):
 	case d.diskRotted():
@@ -147,6 +159,9 @@ func (d *failureDetector) exited(exit *guest.Exit) {
 		d.judgeLatePanic(reason, stack)
 	case exit.DiskFailed:
 		d.excuse(byDiskError, reason)
+	case d.startedTooEarly(exit, reason, panicked, blamesNetwork):
+		d.start.earlyExits++
+		d.excuse(byEarlyStart, reason)
 	case panicked:
 		d.report(reason, stack)
 	case blamesNetwork && world.FaultInjected(d.env):
@@ -162,6 +177,26 @@ func (d *failureDetector) exited(exit *guest.Exit) {
 		}
 		d.report(fmt.Sprintf("%s (if that is expected, %s)", summary, remedy), "")
 	}
+}
+
+// A process that has started too early gives up within maxEarlyLife. A node may do so maxEarlyExits times.
+const (
+	maxEarlyLife  = 5 * time.Second
+	maxEarlyExits = 5
+)
+
+// startedTooEarly reports whether a node may have given up only because its peers were not ready for it.
+// A supervisor would restart it, so that is no bug unless it repeats.
+func (d *failureDetector) startedTooEarly(exit *guest.Exit, reason string, panicked, blamesNetwork bool) bool {
+	hasPeers := d.start != nil && len(world.Topology(d.env).Nodes) > 1
+	isYoung := d.env.Mono()-d.began <= maxEarlyLife
+	switch {
+	case !hasPeers, !exit.Connected, !isYoung, d.start.earlyExits >= maxEarlyExits, runtimeDefect.MatchString(reason):
+		return false
+	case blamesNetwork: // after a fault, that has an excuse without a limit
+		return !world.FaultInjected(d.env)
+	}
+	return !panicked && !d.start.everReady
 }
 
 // judgeLatePanic judges a panic that came well after the last disk error, and does not quote it.
@@ -206,7 +241,7 @@ func (d *failureDetector) diskRotted() bool { return world.Damaged(d.env, d.env.
 
 // report records a violation, unless a limit of the simulator has caused the failure.
 func (d *failureDetector) report(summary, stack string) {
-	if !d.limits.explains(summary) {
+	if !d.limits.explains(summary, stack) {
 		world.ReportGuestFailure(d.env, summary, stack)
 	}
 }

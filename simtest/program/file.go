@@ -83,6 +83,7 @@ type Program struct {
 	// Args are its arguments, without its name, and Env its environment, as NAME=VALUE. In both {name}, {address} and {number} are the
 	// node's own, and {nodes TEXT} is TEXT for each node, with commas between, where NAME, ADDRESS and NUMBER stand for that node;
 	// {peers TEXT} leaves the node itself out. Both list the nodes of the same program, and {nodes:P TEXT} those of P.
+	// {if-first-node TEXT}, {if-other-node TEXT}, {if-first-start TEXT} and {if-restart TEXT} are TEXT only there and then.
 	Args []string `toml:"args,omitempty" effect:"program"`
 	Env  []string `toml:"env,omitempty" effect:"program"`
 	// JoinArgs follow Args on a spare. {members TEXT} lists the members at each start, including the node.
@@ -93,9 +94,14 @@ type Program struct {
 	Files map[string]string `toml:"files,omitempty" effect:"program"`
 	// Ports are those at which clients find it, the most usual first.
 	Ports []uint16 `toml:"ports,omitempty"`
-	// Ready is a request by which clients see that a node has started: "GET /health", answered with a status below 400. "": its ports accept
-	// connections.
-	Ready string `toml:"ready,omitempty"`
+	// Ready is a request that a node answers without an error once it has started: "GET /health", or one in the
+	// protocol of the clients. ReadyLog, instead, is a regular expression for a line that it then writes.
+	// Without either, a node is ready when it listens on its ports.
+	Ready    string `toml:"ready,omitempty"`
+	ReadyLog string `toml:"ready-log,omitempty" effect:"event"`
+	// WaitFor delays the first start of a node until others have been ready: the "first-node" or the
+	// "previous-node" of its program, or all nodes of the [[program]] with that name.
+	WaitFor string `toml:"wait-for,omitempty" effect:"event"`
 	// Patience is for how long, in real time, it may compute without any call; then the run is ended. "": 3m.
 	Patience string `toml:"patience,omitempty" effect:"limit"`
 	// AllowExit lists failure statuses with which the program may exit. Any other is a violation,
@@ -200,6 +206,9 @@ func (p *Program) check() error {
 		if !filepath.IsAbs(name) || len(text) > maxFileSize {
 			return fmt.Errorf("the file %q: use an absolute path, and at most %d MB", name, maxFileSize>>20)
 		}
+	}
+	if err := p.checkReadiness(); err != nil {
+		return err
 	}
 	if err := p.checkVersions(); err != nil {
 		return err

@@ -2,6 +2,7 @@ package program
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -38,11 +39,14 @@ func (r *limitReport) addOmissions(lines []string) {
 	}
 }
 
-// addSubstitute records portable code that has run.
+// addSubstitute records portable code that has run, once for each package.
 func (r *limitReport) addSubstitute(s guest.Substitute) {
-	s.Test = ""
+	s = guest.Substitute{Text: s.Text, Kind: s.Kind}
 	if !slices.Contains(r.substitutes, s) {
 		r.substitutes = append(r.substitutes, s)
+		if s.Kind == guest.SubstituteActs {
+			r.suspects++
+		}
 	}
 }
 
@@ -74,9 +78,10 @@ func (r *limitReport) verdicts() []checker.Verdict {
 
 // limitTracker follows the limits that one incarnation reaches.
 type limitTracker struct {
-	env        env.Env
-	latest     [guest.LimitKernelFile + 1]*guest.Limit // by kind
-	inspecting string                                  // the text of the latest substitute of that kind
+	env       env.Env
+	latest    [guest.LimitKernelFile + 1]*guest.Limit // by kind
+	ran       substitutesRun
+	preceding *guest.RecentSubstitute // see guest.Exit
 }
 
 // reached implements guest.Config.Limit. A program can be expected to handle a missing command or
@@ -95,29 +100,46 @@ func (t *limitTracker) reached(l guest.Limit) {
 
 // substituteRan implements guest.Config.Substitute.
 func (t *limitTracker) substituteRan(s guest.Substitute) {
-	r := &monitorOf(t.env).limits
-	if s.Kind == guest.SubstituteActs && !slices.Contains(r.substitutes, s) {
-		r.suspects++
-	} else if s.Kind == guest.SubstituteInspects {
-		t.inspecting = s.Text
-	}
-	r.addSubstitute(s)
+	t.ran = append(t.ran, s)
+	monitorOf(t.env).limits.addSubstitute(s)
 }
 
 // explains reports whether a limit can have caused a failure of the program, and if so ends the run.
-// The failure must quote the limit's error, or follow a substitute before any fault.
-func (t *limitTracker) explains(failure string) bool {
+// The failure must quote the limit's error, or have passed through portable code.
+func (t *limitTracker) explains(failure, stack string) bool {
 	for _, l := range t.latest {
 		if l != nil && (l.Kind == guest.LimitMemory || quotesLimit(failure, *l)) {
 			t.halt(*l, failure)
 			return true
 		}
 	}
-	if t.inspecting != "" && !world.FaultInjected(t.env) {
-		t.halt(guest.Limit{Kind: guest.LimitLinuxCode, Detail: t.inspecting}, failure)
-		return true
+	s, ok := t.ran.passedThrough(stack, t.preceding)
+	if ok {
+		t.halt(guest.Limit{Kind: guest.LimitLinuxCode, Detail: s.Text}, failure)
 	}
-	return false
+	return ok
+}
+
+// substitutesRun are the functions of portable code that one process has run.
+type substitutesRun []guest.Substitute
+
+// initializerFrame matches a frame of a package's initializer in a stack that the runtime has printed.
+var initializerFrame = regexp.MustCompile(`(?m)^\S+\.init(\.\d+)?\(`)
+
+// passedThrough returns the portable code that a failure has passed through: a function on its stack,
+// which may be "", or one that has just returned to the failing goroutine. That it merely ran means
+// nothing, since each program with gRPC runs some.
+func (all substitutesRun) passedThrough(stack string, preceding *guest.RecentSubstitute) (guest.Substitute, bool) {
+	for _, s := range all {
+		if s.Function != "" && strings.Contains(stack, "\n"+s.Function+"(") {
+			return s, true
+		}
+	}
+	// The main goroutine also runs the initializers, which are over by the time that main fails.
+	if preceding == nil || preceding.InInitializer && !initializerFrame.MatchString(stack) {
+		return guest.Substitute{}, false
+	}
+	return preceding.Substitute, true
 }
 
 // quotesLimit reports whether text contains the error that a guest receives at a limit: the name of
@@ -134,10 +156,14 @@ func quotesLimit(text string, l guest.Limit) bool {
 }
 
 // halt ends the run, since the rest of it would show only the consequences of the limit. Earlier
-// violations stand.
+// violations stand. The program's own error comes first, since only it shows whether the limit is the cause.
 func (t *limitTracker) halt(l guest.Limit, failure string) {
 	if r := &monitorOf(t.env).limits; r.fatal == "" {
 		r.fatal, r.failure = fmt.Sprintf("a limit of the simulator ended the run: the program on %s needs %s", t.env.Name(), l), failure
+		if failure != "" {
+			own, _, _ := strings.Cut(firstLine(failure), " (if that is expected")
+			r.fatal = own + "; " + r.fatal
+		}
 	}
 	world.Simulation(t.env).Halt()
 }

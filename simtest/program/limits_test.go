@@ -3,6 +3,7 @@ package program
 import (
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -32,6 +33,15 @@ func TestLimitsAreNotViolations(t *testing.T) {
 		{"chmod", run.ExitUnknown, "fchmod"},
 		{"queue", run.ExitUnknown, "portable has portable code in place of queue_linux.go (syscall.Mkfifo is not simulated)"},
 		{"usage", run.ExitUnknown, "usage has portable code in place of usage_linux.go"},
+		{"usage", run.ExitUnknown, "unsupported operation; a limit of the simulator"}, // the program's error leads
+		{"sum", run.ExitUnknown, "sum has portable code in place of sum_amd64.go"},
+		{"kernel file", run.ExitUnknown, "a file of the Linux kernel (/proc/self/smaps)"},
+		// Portable code has run, but these failures have not passed through it.
+		{"file after usage", run.ExitSafety, "usage_linux.go"},
+		{"usage elsewhere", run.ExitSafety, "usage_linux.go"},
+		{"old usage", run.ExitSafety, "usage_linux.go"},
+		{"no usage", run.ExitSafety, "usage_linux.go"},
+		{"no sum", run.ExitSafety, "sum_amd64.go"},
 		{"nothing", run.ExitSafety, "did not get a system call"},
 	} {
 		r := runFile(t, failingFile(tool("needs", c.needs)))
@@ -49,6 +59,17 @@ func TestInspectingSubstituteExcusesNoFault(t *testing.T) {
 	named := verdictOf(t, r, limitsCheck).Summary
 	if r.Exit != run.ExitSafety || !strings.Contains(named, "usage_linux.go") || strings.Contains(named, "queue_linux.go") {
 		t.Errorf("exit code %d: %+v", r.Exit, r.Verdicts)
+	}
+}
+
+func TestKernelFiles(t *testing.T) {
+	soak.Slow(t)
+	r := once(t, alone(t, tool("needs", "kernel")), 1)
+	if text := output(t, r); !regexp.MustCompile(`0::/\|max 100000\|0(-\d+)?\|true true true`).MatchString(text) {
+		t.Error(text)
+	}
+	if slices.ContainsFunc(r.Verdicts, func(v run.Verdict) bool { return v.Check == limitsCheck }) {
+		t.Errorf("a limit is reported: %+v", r.Verdicts)
 	}
 }
 
@@ -79,6 +100,7 @@ func TestTestsThatReachLimits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	testBlame(t, module, dir)
 	portable := "TestPortableFails needs code that only Linux runs: " + modpath.Path +
 		"/simtest/program/testdata/portable has portable code in place of queue_linux.go (syscall.Mkfifo is not simulated)"
 	const table, panics = "TestTable/runs_(sh) needs a subprocess (no-such-helper)", "TestPanics needs a subprocess (no-such-helper)"
@@ -88,7 +110,7 @@ func TestTestsThatReachLimits(t *testing.T) {
 		blocked []string
 		prints  string
 	}{
-		{"-test.skip=TestTable/bug|TestPortable", 0, []string{table, panics}, " b_linux_test.go:9: here\n--- PASS: TestLinuxOnly"},
+		{"-test.skip=TestTable/bug|TestPortable|TestBlame", 0, []string{table, panics}, " b_linux_test.go:9: here\n--- PASS: TestLinuxOnly"},
 		{"-test.run=TestTable", 1, []string{table}, "--- FAIL: TestTable/runs"}, // another run might miss the bug
 		{"-test.run=TestPortable", 0, []string{portable}, "--- PASS: TestPortableCopes"},
 		{"-test.run=TestCopes|TestReadsModule", 0, nil, "--- PASS: TestReadsModule"},
@@ -110,6 +132,32 @@ func TestTestsThatReachLimits(t *testing.T) {
 		}
 		if r.Status != c.status || !slices.Equal(blocked, c.blocked) || !strings.Contains(string(r.Output), c.prints) {
 			t.Errorf("%s: status %d, blocked %q\n%s", c.flag, r.Status, blocked, r.Output)
+		}
+	}
+}
+
+// testBlame checks which failures of testdata/limited count as caused by portable code.
+func testBlame(t *testing.T, module, dir string) {
+	for _, c := range []struct{ test, blamed, note string }{
+		{"TestBlameStack", "sum has portable code", "TestBlameStack failed: panic: runtime error: index out of range"},
+		{"TestBlameResult", "usage has portable code", "unsupported operation"},
+		{"TestBlameNone", "", ""},
+	} {
+		tests, err := LoadTests(Program{Module: module, Args: []string{"-test.run=" + c.test}}, dir, time.Hour)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := tests.Run(1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		details := strings.Join(verdictOf(t, r.Result, limitsCheck).Details, "")
+		isBlamed := r.Exit == run.ExitUnknown && r.Status == 0
+		if isBlamed != (c.blamed != "") || !strings.Contains(details, c.blamed) || !strings.Contains(fmt.Sprint(r.TestNotes), c.note) {
+			t.Errorf("%s: exit code %d, status %d, details %q, notes %v", c.test, r.Exit, r.Status, details, r.TestNotes)
+		}
+		if !slices.Equal(r.ToCompare, []string{c.test}) {
+			t.Errorf("%s: the tests to compare are %q", c.test, r.ToCompare)
 		}
 	}
 }

@@ -30,6 +30,7 @@ type monitor struct {
 	doubts           []run.Doubt
 	unexplainedPanic string                      // the first that a disk error may or may not have caused
 	programs         map[string]*programEvidence // by name
+	starts           map[string]*nodeStart       // by node
 	coverage         guest.Coverage
 	watched          nemesis.Patterns    // those of [require]
 	matches          map[env.Probe]int64 // by watched pattern; looked up only
@@ -47,6 +48,7 @@ func newMonitor() *monitor {
 	return &monitor{
 		incarnations: map[string]*incarnation{},
 		programs:     map[string]*programEvidence{},
+		starts:       map[string]*nodeStart{},
 		assertions:   assertions{byMessage: map[string]*assertion{}},
 	}
 }

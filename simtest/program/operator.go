@@ -146,10 +146,10 @@ func (x *exchange) send(q query) (body string, err error) {
 	}
 	conns := NewConns(x.task, x.client, x.timeout)
 	defer conns.closeIdle()
-	request := x.fill(fillLists(x.client, k.Program, x.node, q.Request+q.Call), strings.Clone)
+	request := x.fill(fillBlocks(x.client, k.Program, x.node, q.Request+q.Call), strings.Clone)
 	status, body, err := conns.send(protocol, host, port, request)
 	if err == nil && status >= 300 {
-		err = fmt.Errorf("status %d: %s", status, firstLine(body))
+		err = statusError(protocol, status, body)
 	}
 	return body, err
 }

@@ -213,8 +213,8 @@ func (c *operatorSection) validateOperator(s *spec.Scenario) error {
 	switch k := c.Operator; {
 	case !slices.ContainsFunc(programs, func(p *Program) bool { return p.Name == k.Program }):
 		return fmt.Errorf("program = %q: use the name of a [[program]]", k.Program)
-	case !slices.Contains([]string{"", "http", "line"}, k.Protocol):
-		return fmt.Errorf("protocol %q: use http or line", k.Protocol)
+	case checkProtocol(k.Protocol) != nil:
+		return checkProtocol(k.Protocol)
 	case k.Timeout < 0:
 		return errors.New("timeout must not be negative")
 	case k.hasProgram() != (k.Listen != 0):
@@ -236,7 +236,10 @@ func nodePlaceholders() []string { return []string{"node", "address", "number", 
 
 // validateQuery checks a query that may use the named lookups, and returns its compiled Match.
 func (c *operatorSection) validateQuery(q query, lookups ...string) (*regexp.Regexp, error) {
-	isHTTP := q.Call != "" || c.Operator.Protocol != "line"
+	protocol := cmp.Or(c.Operator.Protocol, protocolHTTP)
+	if q.Call != "" {
+		protocol = protocolHTTP
+	}
 	switch {
 	case (q.Request == "") == (q.Call == ""):
 		return nil, errors.New("set either request, which goes to a node, or call, which goes to the program in [operator]")
@@ -244,10 +247,16 @@ func (c *operatorSection) validateQuery(q query, lookups ...string) (*regexp.Reg
 		return nil, errors.New("a call needs a program: set package and listen in [operator]")
 	case q.Request != "" && c.Operator.Port == 0:
 		return nil, errors.New("a request needs a port: set ports in [program], or port in [operator]")
-	case isHTTP && !httpRequest.MatchString(q.Request+q.Call):
+	case protocol == protocolHTTP && !httpRequest.MatchString(q.Request+q.Call):
 		return nil, fmt.Errorf(`%q: write a method, a path and an optional body, such as "POST /snapshot"`, q.Request+q.Call)
-	case !isHTTP && q.Match == "":
+	case protocol == protocolLine && q.Match == "":
 		return nil, errors.New("a line has no status: set match to what a successful response contains")
+	}
+	if err := checkRequest(protocol, q.Request); err != nil {
+		return nil, err
+	}
+	if err := checkBlocks(q.Request+q.Call, nil, func(string) bool { return true }); err != nil {
+		return nil, err
 	}
 	known := append(nodePlaceholders(), lookups...)
 	for _, m := range placeholder.FindAllStringSubmatch(q.Request+q.Call+q.Match, -1) {

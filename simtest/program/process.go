@@ -38,6 +38,9 @@ type process struct {
 	client   bool
 	allowed  allowedFailures
 
+	protocol  string // of the clients
+	isAwaited bool   // some node may wait until this one is ready
+
 	// These are set in the copy for one run: see partsDrawer.
 	choices []uint32 // see guest.Config.Constants
 	changes []string // describe the changed constants
@@ -82,34 +85,43 @@ func newProcess(spec *Program, folder string) (*process, error) {
 	return p, nil
 }
 
-// run is one incarnation.
+// run runs one incarnation of a node, once the nodes that it waits for have been ready.
 func (p *process) run(t env.Task, e env.Env) error {
+	if err := p.awaitTurn(t, e); err != nil {
+		return err
+	}
 	return p.start(t, e, func(_ int, text []byte) { world.Write(e, text) })
 }
 
 // start runs one incarnation with its files and arguments, and reports how it has ended. It warns
 // of a server that exits with status 0 without a signal.
 func (p *process) start(t env.Task, e env.Env, output func(fd int, text []byte)) error {
-	fill, fs := filler(e), e.FS()
+	var conditions []string
+	fs := e.FS()
 	if p.client { // the file system of a client machine has no permissions, links or mappings
 		fs = disk.New(world.Simulation(e), e.Name(), disk.Config{}).Mount(nil)
+	} else {
+		conditions = p.conditions(e)
 	}
+	fill := newFiller(e, conditions)
 	for _, name := range slices.Sorted(maps.Keys(p.spec.Files)) {
 		if err := provide(fs, name, fill(p.spec.Files[name])); err != nil {
 			return err
 		}
 	}
 	c := guest.Config{FS: fs, Args: []string{"program"}, Env: []string{"HOME=/", "PWD=/", "HOSTNAME=" + e.Name()}}
-	for _, a := range p.spec.argsOn(e) {
-		c.Args = append(c.Args, fill(a))
-	}
-	for _, v := range p.spec.Env {
-		c.Env = append(c.Env, fill(v))
-	}
-	failures := &failureDetector{env: e, allowed: p.allowed, limits: limitTracker{env: e}}
+	c.Args = append(c.Args, fill.list(p.spec.argsOn(e))...)
+	c.Env = append(c.Env, fill.list(p.spec.Env)...)
+	failures := &failureDetector{env: e, allowed: p.allowed, limits: limitTracker{env: e}, began: e.Mono()}
 	c.Ending = p.leakDetector(e).finalCensus
+	var wroteLine func([]byte)
 	if !p.client {
-		c.Bound = monitorOf(e).recordStart(e, p.spec).bound
+		evidence, readiness := monitorOf(e).recordStart(e, p.spec), p.watchReadiness(e)
+		failures.start, wroteLine = readiness.start, readiness.wroteLine
+		c.Bound = func(port uint16) {
+			evidence.bound(port)
+			readiness.bound(port)
+		}
 	}
 	c.Limit = failures.limits.reached
 	c.Substitute = failures.limits.substituteRan
@@ -117,7 +129,7 @@ func (p *process) start(t env.Task, e env.Env, output func(fd int, text []byte))
 		output(fd, text)
 		failures.observe(text)
 	}
-	in, err := p.execute(t, e, c, func() bool { return failures.crashing })
+	in, err := p.execute(t, e, c, func() bool { return failures.crashing }, wroteLine)
 	if exit := (*guest.Exit)(nil); errors.As(err, &exit) && !(in.stopping && exit.Code == guest.TerminatedStatus) {
 		failures.exited(exit)
 	}
@@ -135,8 +147,9 @@ func (p *process) start(t env.Task, e env.Env, output func(fd int, text []byte))
 }
 
 // execute runs the program under the run's monitor until it exits. c has its arguments, environment
-// and output. panicking reports whether the program is printing a panic.
-func (p *process) execute(t env.Task, e env.Env, c guest.Config, panicking func() bool) (*incarnation, error) {
+// and output. panicking reports whether the program is printing a panic. wroteLine, if not nil,
+// receives each line of a node's output.
+func (p *process) execute(t env.Task, e env.Env, c guest.Config, panicking func() bool, wroteLine func([]byte)) (*incarnation, error) {
 	m := monitorOf(e)
 	in := m.started(e.Name())
 	in.ending = c.Ending
@@ -156,6 +169,7 @@ func (p *process) execute(t env.Task, e env.Env, c guest.Config, panicking func(
 		return in, err
 	}
 	triggers, output := newTriggers(e, c.Control, b), c.Output
+	triggers.wroteLine = wroteLine
 	c.Syncing, c.Entering = triggers.syncing, triggers.entering
 	c.Output = func(fd int, text []byte) {
 		if output(fd, text); !panicking() { // a fault must not cut the report of a panic short

@@ -1,6 +1,7 @@
 package program
 
 import (
+	"cmp"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -21,7 +22,7 @@ import (
 // Requests is what clients do: they read and write keys of a store, by requests in which {key} and {value} stand for what is asked
 // for. Instead, a program of the user's can be the client: then Module or Package is set.
 type Requests struct {
-	// Read and Write are requests: over HTTP a method, a path and a body ("PUT /{key} {value}"), else a line.
+	// Read and Write are requests: over HTTP a method, a path and a body ("PUT /{key} {value}"), else a line or a command.
 	Read  string `toml:"read,omitempty"`
 	Write string `toml:"write,omitempty"`
 	// Swap is a request that writes {value} only if the key's value is {expect}; "": clients make none. Swapped is a regular expression which
@@ -29,11 +30,15 @@ type Requests struct {
 	Swap    string `toml:"swap,omitempty"`
 	Swapped string `toml:"swapped,omitempty"`
 	// NoEffect is a regular expression for the responses that guarantee that a request has not
-	// taken effect and never will. It is matched against "STATUS BODY" for HTTP, else the line.
+	// taken effect and never will. It is matched against "STATUS BODY" for HTTP, else the line or the reply.
 	NoEffect string `toml:"no-effect,omitempty" effect:"event"`
-	// Program is the name of the [[program]] that gets the requests; "": the first that has ports.
+	// Absent is a regular expression, matched like NoEffect, for the errors with which a read says that
+	// its key does not exist.
+	Absent string `toml:"absent,omitempty" effect:"event"`
+	// Program is the name of the [[program]] that gets the requests; "": the first that has ports,
+	// and the others with the same package and first port.
 	Program string `toml:"program,omitempty"`
-	// Protocol is http or line; "": http. Port is where they go; 0: the first of the program's.
+	// Protocol is http, line or redis; "": http. Port is where they go; 0: the first of the program's.
 	Protocol string `toml:"protocol,omitempty"`
 	Port     uint16 `toml:"port,omitzero"`
 	// Value is a regular expression that finds the value in the answer to a read, as its first group; "": the whole answer. An answer in
@@ -74,7 +79,11 @@ func (r *Requests) warnOfUnusedKeys(s *spec.Scenario) {
 	}
 }
 
-// client is what clients of the system run.
+func (r *Requests) speaksHTTP() bool {
+	return r.Protocol != protocolLine && r.Protocol != protocolRedis
+}
+
+// client returns what the clients of the system run.
 func (r *Requests) client(all parts, folder string, s *simtest.System) (func(env.Task, *simtest.Client) error, error) {
 	if r.Module != "" || r.Package != "" {
 		if r.Read != "" || r.Write != "" || r.NoEffect != "" || r.Revision != "" || r.Program != "" {
@@ -94,16 +103,17 @@ func (r *Requests) client(all parts, folder string, s *simtest.System) (func(env
 		return nil, fmt.Errorf("write = %q has no {value}", r.Write)
 	case r.Swap != "" && !(strings.Contains(r.Swap, "{value}") && strings.Contains(r.Swap, "{expect}")):
 		return nil, fmt.Errorf("swap = %q: it needs both {expect} and {value}", r.Swap)
-	case r.Swapped != "" && r.Swap == "", r.Swap != "" && r.Swapped == "" && r.Protocol == "line":
+	case r.Swapped != "" && r.Swap == "", r.Swap != "" && r.Swapped == "" && !r.speaksHTTP():
 		return nil, errors.New("swap and swapped must be set together: swapped matches the response of a successful swap")
 	case r.Keys < 0 || r.Keys > maxKeys:
 		return nil, fmt.Errorf("%d keys: use 1 to %d", r.Keys, maxKeys)
 	case r.Port == 0 && len(of.spec.Ports) == 0:
 		return nil, errors.New("the clients need a port: set ports = [8080] in [program]")
-	case !slices.Contains([]string{"", "http", "line"}, r.Protocol):
-		return nil, fmt.Errorf("protocol %q: use http or line", r.Protocol)
 	case !slices.Contains([]string{"", "base64"}, r.Encoding):
 		return nil, fmt.Errorf("encoding %q: use base64, or leave it out", r.Encoding)
+	}
+	if err := cmp.Or(checkProtocol(r.Protocol), checkRequest(r.Protocol, r.Read), checkRequest(r.Protocol, r.Write), checkRequest(r.Protocol, r.Swap)); err != nil {
+		return nil, err
 	}
 	if u.port = r.Port; u.port == 0 {
 		u.port = of.spec.Ports[0]
@@ -119,6 +129,9 @@ func (r *Requests) client(all parts, folder string, s *simtest.System) (func(env
 	}
 	if u.noEffect, err = regexp.Compile(r.NoEffect); err != nil {
 		return nil, fmt.Errorf("no-effect: %w", err)
+	}
+	if u.absent, err = regexp.Compile(r.Absent); err != nil {
+		return nil, fmt.Errorf("absent: %w", err)
 	}
 	if r.Value != "" && u.value.NumSubexp() != 1 {
 		return nil, fmt.Errorf("value = %q: put the part that is the value in parentheses, and nothing else", r.Value)
@@ -163,13 +176,14 @@ type user struct {
 	port               uint16
 	keys               int
 	value, swapped     *regexp.Regexp
+	absent             *regexp.Regexp
 	noEffect, revision *regexp.Regexp
 	think, timeout     time.Duration
 }
 
 func (u *user) run(t env.Task, c *simtest.Client) error {
 	rng, conns := c.Rand("client"), NewConns(t, c, u.timeout)
-	awaitReady(t, c, u.parts.programs())
+	awaitReady(t, c, u.parts.programs(), u.Protocol)
 	known := map[string]history.Value{} // the last values that this client saw, for its swaps
 	for !c.Done() {
 		nodes := u.nodes(c)
@@ -193,11 +207,30 @@ func (u *user) run(t env.Task, c *simtest.Client) error {
 }
 
 // nodes returns the nodes that get requests. Only an operator notifies the clients of new members.
-func (u *user) nodes(c *simtest.Client) []string {
-	if members := world.Members(c, u.program.spec.Name); world.HasOperator(c) && len(members) > 0 {
-		return members
+func (u *user) nodes(c *simtest.Client) (all []string) {
+	for _, p := range u.parts.programs() {
+		if !u.sendsTo(p) {
+			continue
+		}
+		if members := world.Members(c, p.Name); world.HasOperator(c) && len(members) > 0 {
+			all = append(all, members...)
+		} else {
+			all = append(all, nodesOf(c.Env, p.Name)...)
+		}
 	}
-	return nodesOf(c.Env, u.program.spec.Name)
+	return all
+}
+
+// sendsTo reports whether the nodes of a program get requests. Unless the scenario names one program,
+// tables with the same package and first port count as one cluster.
+func (u *user) sendsTo(p *Program) bool {
+	target := u.program.spec
+	if p.Name == target.Name {
+		return true
+	}
+	sameBuild := p.Package == target.Package && p.Module == target.Module
+	samePort := len(p.Ports) > 0 && len(target.Ports) > 0 && p.Ports[0] == target.Ports[0]
+	return u.Program == "" && sameBuild && samePort
 }
 
 // usedKeys returns the set of the keys that the clients of a run have requested, apart from those
@@ -331,19 +364,23 @@ func (u *user) ask(conns *Conns, node string, do history.Action, ts *history.Tim
 	request = strings.NewReplacer(fields...).Replace(request)
 	status, answer, err := conns.send(u.Protocol, node, u.port, request)
 	response := answer
-	if u.Protocol != "line" {
+	if u.speaksHTTP() {
 		response = strconv.Itoa(status) + " " + answer
 	}
-	if err == nil {
+	if err == nil && do.F == history.Read && u.Absent != "" && u.absent.MatchString(response) {
+		return history.NoKey(), nil
+	}
+	isNil := u.Protocol == protocolRedis && status == redisNil
+	if err == nil && !isNil {
 		err = u.rejection(response, do.F == history.Read && status == 404)
 	}
 	switch {
 	case err != nil:
 		return history.Value{}, err
-	case do.F == history.CAS && u.Swapped == "" && (status == 409 || status == 412):
+	case do.F == history.CAS && (isNil || u.Swapped == "" && (status == 409 || status == 412)):
 		return history.Value{}, errNotSwapped
 	case status >= 300 && (status != 404 || do.F != history.Read):
-		return history.Value{}, fmt.Errorf("status %d: %s", status, firstLine(answer))
+		return history.Value{}, statusError(u.Protocol, status, answer)
 	case do.F == history.CAS && !u.swapped.MatchString(answer):
 		return history.Value{}, errNotSwapped
 	case do.F == history.Read:
@@ -390,7 +427,7 @@ func (u *user) result(answer string, found bool) (history.Value, error) {
 	if n, invalid := strconv.ParseInt(string(digits), 10, 64); err == nil && invalid == nil {
 		return history.Int(n), nil
 	}
-	if u.Protocol == "line" && u.Value == "" { // without a status, the line may be an error message
+	if u.Protocol == protocolLine && u.Value == "" { // without a status, the line may be an error message
 		return history.Value{}, fmt.Errorf("the answer %q is not a value that a client writes", firstLine(text))
 	}
 	return history.Value{}, &corruptValueError{text}
@@ -399,37 +436,6 @@ func (u *user) result(answer string, found bool) (history.Value, error) {
 func firstLine(text string) string {
 	text, _, _ = strings.Cut(strings.TrimSpace(text), "\n")
 	return text[:min(len(text), 200)]
-}
-
-// readyStep is the time between two looks whether a node is ready.
-const readyStep = 100 * time.Millisecond
-
-// awaitReady waits until all nodes have started, or until the fault window opens.
-func awaitReady(t env.Task, c *simtest.Client, programs []*Program) {
-	conns := NewConns(t, c, time.Second)
-	for _, node := range world.Topology(c.Env).Nodes {
-		p := programs[slices.IndexFunc(programs, func(p *Program) bool { return p.Name == node.Program })]
-		for !p.isReady(conns, node.Name) && c.Mono() < c.Start() {
-			if t.Sleep(readyStep) != nil {
-				return
-			}
-		}
-	}
-}
-
-func (p *Program) isReady(conns *Conns, node string) bool {
-	if method, path, ok := strings.Cut(p.Ready, " "); ok && len(p.Ports) > 0 {
-		status, _, err := conns.HTTP(method, node, p.Ports[0], path, "")
-		return err == nil && status < 400
-	}
-	for _, port := range p.Ports {
-		conn, err := conns.client.Dial(node, port, conns.limit)
-		if err != nil {
-			return false
-		}
-		_ = conn.Close()
-	}
-	return true
 }
 
 // programClient has a program be the client.

@@ -88,6 +88,12 @@ func (c *section[P]) WarnOfUnusedKeys(s *spec.Scenario, given spec.Given) {
 		s.Warn("system has no effect in a scenario with [program]")
 	}
 	c.Client.warnOfUnusedKeys(s)
+	all, _ := c.programs()
+	for _, p := range all {
+		if p.Ready != "" && p.readyProtocol(c.Client.Protocol) == "" {
+			s.Warn(`ready = %q has no effect: set ports, and write a request such as "GET /health" or set protocol in [client]`, p.Ready)
+		}
+	}
 }
 
 // isZero reports whether a scenario says nothing about clients and their history.
@@ -161,7 +167,7 @@ func validateList(all []*Program, t nemesis.Topology) (toml.Key, error) {
 		return key, err
 	}
 	if len(t.Spares) > 0 {
-		return toml.Key{"topology"}, errors.New("no [[program]] would run on a spare: remove spares")
+		return toml.Key{"topology"}, errors.New("no [[program]] would run on a spare: remove spares, or write one [program] whose args have {if-other-node TEXT}")
 	}
 	if err := assign(all, t.Nodes); err != nil {
 		return toml.Key{"topology"}, err
@@ -208,6 +214,13 @@ func newSystem(sc *spec.Scenario, programs []*Program, client *Requests, checks 
 	}
 	if err := all.checkPlaceholders(*client, hasDatabase); err != nil {
 		return nil, err
+	}
+	if err := all.checkWaits(); err != nil {
+		return nil, err
+	}
+	hasWaits := slices.ContainsFunc(programs, func(p *Program) bool { return p.WaitFor != "" })
+	for _, p := range slices.Concat(all...) {
+		p.protocol, p.isAwaited = client.Protocol, hasWaits
 	}
 	s := &simtest.System{
 		Node: all.run, Stop: all.stop, Monitor: monitorIn, Prepare: all.prepare, PreparePatterns: all.preparePatterns,

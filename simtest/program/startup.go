@@ -87,7 +87,7 @@ func rehearse(s *spec.Scenario, system harness.System, q run.Request) (st startu
 	app := spec.SectionOf[*application](s)
 	observer := *app.system
 	observer.Client = func(t env.Task, c *simtest.Client) error {
-		if awaitReady(t, c, app.programs()); !st.ready && c.Mono() < c.Start() {
+		if awaitReady(t, c, app.programs(), app.Client.Protocol); !st.ready && c.Mono() < c.Start() {
 			st = startup{true, time.Duration(world.Simulation(c.Env).Now())}
 		}
 		return t.Sleep(maxStartup)

@@ -27,6 +27,8 @@ type testLimits struct {
 	usedSources bool          // the binary has used a file of its module
 
 	substitutes []string // the texts of those that have run
+	ran         substitutesRun
+	crashedIn   string // the test whose goroutine has printed a panic
 	// inherited is the text of a substitute that has acted outside of all tests, and may affect each.
 	inherited string
 }
@@ -48,14 +50,23 @@ func (t *testLimits) withhold(l guest.Limit) {
 	}
 }
 
-// substituteRan implements guest.Config.Substitute. Unless it only computes, it counts as a limit.
+// substituteRan implements guest.Config.Substitute. One that handles data counts as a limit, since it can
+// make the test fail at any later time.
 func (t *testLimits) substituteRan(s guest.Substitute) {
-	t.substitutes = withName(t.substitutes, s.Text)
-	if s.Kind != guest.SubstituteComputes {
-		t.reached(guest.Limit{Kind: guest.LimitLinuxCode, Detail: s.Text, Test: s.Test})
+	t.substitutes, t.ran = withName(t.substitutes, s.Text), append(t.ran, s)
+	if s.Kind != guest.SubstituteActs {
+		return
 	}
-	if s.Kind == guest.SubstituteActs && s.Test == "" {
+	t.reached(guest.Limit{Kind: guest.LimitLinuxCode, Detail: s.Text, Test: s.Test})
+	if s.Test == "" {
 		t.inherited = s.Text
+	}
+}
+
+// blame records a limit for a test whose failure has passed through portable code.
+func (t *testLimits) blame(test, stack string, preceding *guest.RecentSubstitute) {
+	if s, ok := t.ran.passedThrough(stack, preceding); ok {
+		t.reached(guest.Limit{Kind: guest.LimitLinuxCode, Detail: s.Text, Test: test})
 	}
 }
 
@@ -108,6 +119,7 @@ func (t *testLimits) explainFailures(blocking []guest.Limit) bool {
 // A run in which no test passed or failed has NoTests set.
 func (ts *Tests) Run(seed uint64) (*TestRun, error) {
 	var blocked []guest.Limit
+	var failures []TestNote // of the tests that portable code has blocked
 	crashes := &crashCalls{}
 	for reruns := 0; ; reruns++ {
 		limits := &testLimits{}
@@ -124,7 +136,7 @@ func (ts *Tests) Run(seed uint64) (*TestRun, error) {
 		if !r.Exited || r.Status != 0 {
 			blocking = limits.blocking()
 		}
-		blocked = append(blocked, blocking...)
+		blocked, failures = append(blocked, blocking...), append(failures, r.failuresAt(blocking)...)
 		excused := len(blocking) > 0 && limits.explainFailures(blocking) && !hasIndependentViolation(r.Result)
 		if excused && reruns < maxTestReruns && !slices.ContainsFunc(blocking, func(l guest.Limit) bool { return l.Test == "" }) {
 			continue
@@ -132,6 +144,8 @@ func (ts *Tests) Run(seed uint64) (*TestRun, error) {
 		r.addCompletions(limits, ts.process.spec.Args)
 		r.addLimits(blocked, excused)
 		r.addUndecided(limits)
+		r.TestNotes = append(r.TestNotes, failures...)
+		r.addComparisons(blocked, limits)
 		for _, text := range limits.substitutes {
 			r.TestNotes = append(r.TestNotes, TestNote{Key: text, Text: "in the simulator, " + text})
 		}
@@ -148,6 +162,44 @@ func (ts *Tests) Run(seed uint64) (*TestRun, error) {
 			}
 		}
 		return r, nil
+	}
+}
+
+// failuresAt returns a note with the error of each test that failed in portable code. The run that
+// follows skips those tests, and so lacks their output.
+func (r *TestRun) failuresAt(blocking []guest.Limit) (notes []TestNote) {
+	for _, l := range blocking {
+		if l.Kind != guest.LimitLinuxCode || l.Test == "" {
+			continue
+		}
+		message, _ := runtimeFailure(string(r.Output))
+		// The test's log follows its result, or precedes it with -v.
+		name := regexp.QuoteMeta(l.Test)
+		logged := regexp.MustCompile(`(?:--- FAIL: ` + name + ` .*|=== RUN +` + name + `)\n +(\S+\.go:\d+: .*)`).FindSubmatch(r.Output)
+		if logged != nil {
+			message = string(logged[1])
+		}
+		if message != "" {
+			notes = append(notes, TestNote{Key: "failure of " + l.Test, Text: fmt.Sprintf("%s failed: %s", l.Test, firstLine(message))})
+		}
+	}
+	return notes
+}
+
+// addComparisons lists the tests that failed in a binary that ran portable code.
+func (r *TestRun) addComparisons(blocked []guest.Limit, limits *testLimits) {
+	tests := slices.Clone(limits.failed)
+	if len(limits.substitutes) == 0 {
+		tests = nil
+	}
+	for _, l := range blocked {
+		if l.Kind == guest.LimitLinuxCode && l.Test != "" {
+			tests = append(tests, l.Test)
+		}
+	}
+	for _, test := range tests {
+		top, _, _ := strings.Cut(test, "/")
+		r.ToCompare = withName(r.ToCompare, top)
 	}
 }
 

@@ -21,6 +21,8 @@ const (
 	maxTestOutput = 16 << 20
 	// testBinaryName is the name of the test binary, which is in the root directory.
 	testBinaryName = "program.test"
+	// pausingSeeds is one in how many seeds draws pauses with Tests.DrawsPauses.
+	pausingSeeds = 4
 )
 
 // Tests runs the compiled tests of a Go package on one simulated machine without faults.
@@ -28,6 +30,8 @@ type Tests struct {
 	// FailOnLeaks makes it a violation if any goroutine that the tests have started does not end.
 	// Otherwise only deadlocks and large leaks are violations, and the rest are notes.
 	FailOnLeaks bool
+	// DrawsPauses lets every fourth seed pause goroutines, although the program has NoPauses.
+	DrawsPauses bool
 	// Tags are the build tags of the binary, with which crash tests build it natively.
 	Tags string
 	// Scratch is a folder in which crash tests keep that native binary; "": each of them builds it.
@@ -65,6 +69,11 @@ type TestRun struct {
 	// Undecided names the tests that passed without a program or a file that go test would give them.
 	// Each has the verdict unknown, from the check "test NAME".
 	Undecided []string
+	// ToCompare names the top-level tests that failed while some package ran portable code. Only go test
+	// can show whether they fail with the code for Linux too.
+	ToCompare []string
+	// Paused is set if the seed has drawn pauses: see Tests.DrawsPauses.
+	Paused bool
 	// MissingVariables are the environment variables that the program looked for in vain.
 	MissingVariables []string
 	// Machine is what the seed has drawn besides the schedule.
@@ -130,11 +139,17 @@ func (ts *Tests) node(t env.Task, e env.Env, seed uint64, flags []string, r *Tes
 	sources := *ts.sources
 	sources.Host = host
 	sources.KeepTimes = ts.keepsTimes
-	_, err := ts.process.execute(t, e, crashes.attach(guest.Config{
+	control := func() *guest.Control { return &monitorOf(e).incarnations[e.Name()].control }
+	process := *ts.process
+	r.Paused = ts.DrawsPauses && seed%pausingSeeds == 0
+	if r.Paused {
+		process.schedule.NoPauses = false
+	}
+	_, err := process.execute(t, e, crashes.attach(guest.Config{
 		Args: args, Testing: observer.observe, Ending: observer.ending, TestClue: skips.addClue, Sources: &sources,
 		Limit: func(l guest.Limit) {
 			limits.reached(l)
-			if host.wouldProvide(l, &monitorOf(e).incarnations[e.Name()].control) {
+			if host.wouldProvide(l, control()) {
 				limits.withhold(l)
 			}
 		},
@@ -142,6 +157,7 @@ func (ts *Tests) node(t env.Task, e env.Env, seed uint64, flags []string, r *Tes
 			limits.setState(test, state)
 			skips.setState(test, state)
 		},
+		TestFailing: func(test string, preceding *guest.RecentSubstitute) { limits.blame(test, "", preceding) },
 		Substitute: func(s guest.Substitute) {
 			limits.substituteRan(s)
 			monitorOf(e).limits.addSubstitute(s)
@@ -152,14 +168,20 @@ func (ts *Tests) node(t env.Task, e env.Env, seed uint64, flags []string, r *Tes
 		Env: slices.Concat(ts.environ, spec.Env, []string{"HOME=/", "PATH=/usr/bin:/bin", "USER=guest", "HOSTNAME=" + e.Name()}),
 		Output: func(_ int, text []byte) {
 			world.Write(e, text)
+			if beginsCrash(text) {
+				limits.crashedIn = control().Test()
+			}
 			if r.Output = append(r.Output, text...); len(r.Output) > 2*maxTestOutput {
 				_, end, _ := bytes.Cut(r.Output[len(r.Output)-maxTestOutput:], []byte("\n"))
 				r.Output = append([]byte("... earlier output is left out\n"), end...)
 			}
 		},
-	}), func() bool { return false })
+	}), func() bool { return false }, nil)
 	if exit := (*guest.Exit)(nil); errors.As(err, &exit) {
 		r.Status, err = exit.Code, nil
+		if _, stack := runtimeFailure(string(r.Output)); stack != "" {
+			limits.blame(limits.crashedIn, stack, exit.Substitute)
+		}
 	}
 	r.Exited = err == nil
 	observer.exited()

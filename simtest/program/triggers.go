@@ -34,6 +34,7 @@ type triggers struct {
 	hold        func() nemesis.Effect // holds the goroutine that is in a host call
 	breakpoints *breakpoints
 	roles       []loggedRole
+	wroteLine   func([]byte)   // may be nil
 	initialized bool           // main.main has been called
 	line        []byte         // the unfinished line of output
 	repeats     map[uint32]int // by kind of line, over all processes of the machine; looked up only
@@ -55,6 +56,9 @@ func (t *triggers) output(text []byte) {
 		}
 		line := bytes.TrimRight(t.line, "\r\n")
 		t.line = t.line[:0]
+		if t.wroteLine != nil {
+			t.wroteLine(line)
+		}
 		t.monitor.countMatches(t.monitor.watched.Line(line))
 		for _, role := range t.roles {
 			if role.line.Match(line) {

@@ -119,3 +119,6 @@ func PatternReporter(e env.Env) func(p env.Probe, hold func() nemesis.Effect) {
 func Role(e env.Env) (place nemesis.Place, version int) {
 	return of(e).endpoint.machine.Place, of(e).version
 }
+
+// DiskWasLost reports whether a process is the first on its node since the loss of the disks.
+func DiskWasLost(e env.Env) bool { return of(e).diskLost }

@@ -74,6 +74,7 @@ type procEnv struct {
 	world    *World
 	endpoint *endpoint
 	version  int
+	diskLost bool // since the previous incarnation
 }
 
 // New creates a world in which nothing runs yet.
@@ -115,7 +116,7 @@ func (w *World) start(e *endpoint) {
 
 // run starts the endpoint's program in a new process.
 func (w *World) run(e *endpoint, process *Env) {
-	x := &procEnv{Env: process, world: w, endpoint: e, version: e.version}
+	x := &procEnv{Env: process, world: w, endpoint: e, version: e.version, diskLost: e.wiped}
 	e.env, e.wiped = x, false
 	x.OnDeath(func() {
 		e.deaths = append(e.deaths, x.Reason())

@@ -128,16 +128,24 @@ func (u *unit) substituteReports() map[*goFile][]insertion {
 		if functions[f] == nil && !initializes || !f.syntax().Package.IsValid() {
 			continue
 		}
-		// Each file gets its own variable, since test files may belong to two packages.
-		s, variable := f.syntax(), fmt.Sprintf("_simSubstitute%d%t", i, u.tests)
-		end := fmt.Sprintf("\nvar %s = _simRuntime.SimSubstitute{Text: %q, Kind: %d}\n", variable, text, chosen.kind)
-		if initializes {
-			end += "var _ = " + variable + ".Run()\n"
+		s, declarations := f.syntax(), "\n"
+		// A variable reports only once, and the host needs the name of each function that has run.
+		newVariable := func() string {
+			// The tests of a package are another unit, whose names must differ.
+			name := fmt.Sprintf("_simSubstitute%d_%d%t", i, len(reports[f]), u.tests)
+			declarations += fmt.Sprintf("var %s = _simRuntime.SimSubstitute{Text: %q, Kind: %d}\n", name, text, chosen.kind)
+			return name
 		}
-		reports[f] = []insertion{{offset: s.offset(s.Name.End()), text: `; import _simRuntime "runtime"`}, {offset: len(f.text), text: end}}
 		for _, function := range functions[f] {
-			reports[f] = append(reports[f], insertion{offset: s.offset(function.Body.Lbrace) + 1, text: variable + ".Run();"})
+			reports[f] = append(reports[f], insertion{offset: s.offset(function.Body.Lbrace) + 1, text: newVariable() + ".Run();"})
 		}
+		if initializes {
+			variable := newVariable()
+			declarations += "var _ = " + variable + ".Run()\n"
+		}
+		reports[f] = append(reports[f],
+			insertion{offset: s.offset(s.Name.End()), text: `; import _simRuntime "runtime"`},
+			insertion{offset: len(f.text), text: declarations})
 	}
 	return reports
 }

@@ -43,7 +43,6 @@ func keepAlive(*flag.FlagSet, []string) {
 	dial("user timeout", net.Dialer{
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: 2 * time.Second},
 		Control: func(_, _ string, c syscall.RawConn) error {
-			const tcpUserTimeout = 18
 			return c.Control(func(fd uintptr) { syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, tcpUserTimeout, 8000) })
 		},
 	})

@@ -6,14 +6,24 @@ import (
 	"log"
 	"net"
 	"os"
+	"runtime"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
 	"simulacrum/simtest/program/testdata/portable"
+	"simulacrum/simtest/program/testdata/portable/sum"
 	"simulacrum/simtest/program/testdata/portable/usage"
 )
 
 var hoard []byte
+
+func init() {
+	if slices.Contains(os.Args, "old usage") {
+		usage.Read()
+	}
+}
 
 // needs asks for something that the simulator lacks. It is for guests only.
 func needs(_ *flag.FlagSet, args []string) {
@@ -45,6 +55,30 @@ func needs(_ *flag.FlagSet, args []string) {
 		must(0, portable.MakeQueue())
 	case "usage":
 		must(0, usage.Read())
+	case "file after usage":
+		usage.Read()
+		must(os.Open("/missing.conf"))
+	case "usage elsewhere":
+		done := make(chan error)
+		go func() { done <- usage.Read() }()
+		<-done
+		log.Fatal("bad flag")
+	case "old usage":
+		log.Fatal("bad flag")
+	case "sum":
+		sum.Of(nil)
+	case "no sum":
+		sum.Of([]byte{1})
+		log.Panic("a bug")
+	case "kernel":
+		for _, name := range []string{"/proc/self/cgroup", "/sys/fs/cgroup/cpu.max", "/sys/devices/system/cpu/possible"} {
+			fmt.Print(strings.TrimSpace(string(must(os.ReadFile(name)))), "|")
+		}
+		_, version1 := os.Stat("/sys/fs/cgroup/memory/memory.limit_in_bytes")
+		processors := strings.Count(string(must(os.ReadFile("/proc/cpuinfo"))), "processor\t")
+		fmt.Println(os.IsNotExist(version1), processors == runtime.NumCPU(), os.IsPermission(os.WriteFile("/proc/meminfo", nil, 0)))
+	case "kernel file":
+		must(os.ReadFile("/proc/self/smaps"))
 	case "no usage":
 		usage.Read()
 		time.Sleep(2 * time.Second)
