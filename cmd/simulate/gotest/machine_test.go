@@ -39,6 +39,8 @@ func (b binary) testMachine(t *testing.T) {
 	b.expect(t, "-run NoCollection -seeds 1-100", run.ExitSafety, `collected.*extra garbage collections`)
 	b.expect(t, "-run NoCollection -seeds 1-12 -env GOGC=off", run.ExitOK, `^ok`)
 	b.expect(t, "-run SortedNames -seeds 1-100", run.ExitSafety, `not sorted.*unsorted directories`)
+	b.expect(t, "-run IdleMachine -seeds 1-40", run.ExitSafety, `it was paused.*use -pauses=false`)
+	b.expect(t, "-run IdleMachine -seeds 1-12 -pauses=false", run.ExitOK, `^ok`)
 	b.expect(t, "-run NeedsProc", run.ExitUnknown, `TestNeedsProc needs a file of the Linux kernel \(/proc/self/fd\)`)
 }
 

@@ -50,6 +50,7 @@ type options struct {
 	timeout         time.Duration
 	verbose, short  bool
 	pauses, json    bool
+	drawsPauses     bool // -pauses is not given
 	packages, args  []string
 	env             environment
 
@@ -84,7 +85,7 @@ func (o *options) flagSet() *flag.FlagSet {
 	f.BoolVar(&o.short, "short", false, "as for go test")
 	f.DurationVar(&o.timeout, "timeout", defaultTimeout, "virtual `time` after which a package's tests fail; 0: the simulator's limit of 23h")
 	f.StringVar(&o.scheduler, "scheduler", "drawn", "`strategy` for goroutines: uniform, priority, starve or drawn")
-	f.BoolVar(&o.pauses, "pauses", false, "let the scheduler stop goroutines for some virtual time, as a loaded machine does")
+	f.BoolVar(&o.pauses, "pauses", false, "stop goroutines for some virtual time in all seeds, as a loaded machine does; false: in none (default: in every fourth)")
 	f.StringVar(&o.allowLeak, "allow-leak", "", "goroutines whose stacks match this `regexp` may outlive the tests")
 	f.BoolVar(&o.json, "json", false, "print one line of JSON for each package and seed")
 	f.BoolVar(&o.test2json, "test2json", false, "print what go test -json prints, for each package's failing or last seed")
@@ -123,7 +124,9 @@ func parse(args []string) (*options, error) {
 	if len(o.packages) == 0 {
 		o.packages = []string{"."}
 	}
+	o.drawsPauses = true
 	f.Visit(func(given *flag.Flag) {
+		o.drawsPauses = o.drawsPauses && given.Name != "pauses"
 		if !slices.Contains([]string{"seed", "seeds", "jobs", "json", "env"}, given.Name) {
 			o.repeated = append(o.repeated, "-"+given.Name+"="+run.Quote(given.Value.String()))
 		}
@@ -187,6 +190,23 @@ func (o *options) again(command, pkg string, seed uint64) string {
 	}
 	for _, a := range o.args {
 		words = append(words, run.Quote(a))
+	}
+	return strings.Join(words, " ")
+}
+
+// natively returns the command that runs some top-level tests of a package with their code for Linux.
+func (o *options) natively(pkg string, tests []string) string {
+	words := []string{"go", "test", "-run", run.Quote("^(" + strings.Join(tests, "|") + ")$")}
+	if o.tags != "" {
+		words = append(words, "-tags", run.Quote(o.tags))
+	}
+	if o.short {
+		words = append(words, "-short")
+	}
+	importPath, _, hasVersion := strings.Cut(pkg, "@")
+	words = append(words, run.Quote(importPath))
+	if hasVersion { // go test takes none
+		words = append([]string{"go", "get", "-t", run.Quote(pkg), "&&"}, words...)
 	}
 	return strings.Join(words, " ")
 }

@@ -60,7 +60,8 @@ func (p *printer) isNew(key string) bool {
 	return !seen
 }
 
-// seed prints the output of a seed, its notes and the checks that it did not pass.
+// seed prints the output of a seed, its notes, the checks that it did not pass, and how to compare a
+// failure with Linux.
 func (p *printer) seed(r *program.TestRun, exit int) {
 	switch {
 	case p.json:
@@ -90,6 +91,9 @@ func (p *printer) seed(r *program.TestRun, exit int) {
 			p.verdict(v)
 		}
 	}
+	if command := p.natively(p.pkg, r.ToCompare); len(r.ToCompare) > 0 && p.isNew(command) {
+		p.printf("to compare with the code for Linux: %s\n", command)
+	}
 }
 
 // maxPrintedSwitches is how many goroutine switches follow a failure.
@@ -98,6 +102,9 @@ const maxPrintedSwitches = 16
 // schedule prints the machine of a failing seed, and the switches that led to the failure.
 func (p *printer) schedule(r *program.TestRun) {
 	p.printf("machine: %v\n", r.Machine)
+	if r.Paused {
+		p.printf("this seed pauses goroutines, as a loaded machine does; use -pauses=false for tests that assume an idle one\n")
+	}
 	if len(r.Switches) > 0 {
 		p.printf("last goroutine switches, oldest first:\n")
 	}

@@ -3,6 +3,9 @@ package gotest
 import (
 	"strings"
 	"testing"
+
+	"simulacrum/simtest/program"
+	"simulacrum/simtest/run"
 )
 
 func TestConverterIsAsNewAsGuest(t *testing.T) {
@@ -10,5 +13,15 @@ func TestConverterIsAsNewAsGuest(t *testing.T) {
 		if got := strings.Join(toolchainSetting(guest, "go1.26.8"), " "); got != want {
 			t.Errorf("%q: got %q, want %q", guest, got, want)
 		}
+	}
+}
+
+func TestComparisonWithLinux(t *testing.T) {
+	command, out := newTester(t, "-tags a,b")
+	r := &program.TestRun{Result: &run.Result{}, Exited: true, ToCompare: []string{"TestA", "TestB"}}
+	newPrinter(command.options, command.console, "example.test/p@v1.0.0").seed(r, run.ExitUnknown)
+	const want = "go get -t example.test/p@v1.0.0 && go test -run '^(TestA|TestB)$' -tags a,b example.test/p\n"
+	if !strings.HasSuffix(out.String(), want) {
+		t.Errorf("got %q, want %q", out, want)
 	}
 }

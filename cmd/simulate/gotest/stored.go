@@ -187,6 +187,7 @@ func (b *testBinary) load(in invocation) (tests *program.Tests, err error) {
 		return nil, &run.UsageError{What: err.Error()}
 	}
 	tests.FailOnLeaks = o.leaks
+	tests.DrawsPauses = o.drawsPauses
 	tests.Tags = o.tags
 	b.loaded[key] = tests
 	return tests, nil

@@ -45,6 +45,7 @@ func (t *tester) sweep(p *printer, module, dir string) error {
 		return err
 	}
 	tests.FailOnLeaks = t.leaks
+	tests.DrawsPauses = t.drawsPauses
 	tests.Tags = t.tags
 	if tests.Scratch, err = os.MkdirTemp("", "simulate-native-"); err != nil {
 		return err
