@@ -169,7 +169,7 @@ func (d *failureDetector) exited(exit *guest.Exit) {
 	default:
 		summary := fmt.Sprintf("the program exited with status %d", exit.Code)
 		if reason != "" {
-			summary += ": " + reason
+			summary += ": " + cmp.Or(errorBeforeUsage(string(d.tail)), reason)
 		}
 		remedy := fmt.Sprintf("set allow-exit = [%d]", exit.Code)
 		if slices.Contains(d.allowed.statuses, exit.Code) {
@@ -261,6 +261,17 @@ func runtimeFailure(output string) (message, stack string) {
 	message, _, _ = strings.Cut(message, "\nruntime stack:")
 	stack, _, _ = strings.Cut(stack, "\n\n")
 	return strings.TrimSpace(message), "goroutine " + stack
+}
+
+// usageStart matches the first line of a program's help.
+var usageStart = regexp.MustCompile(`(?m)^[Uu]sage(:| of )`)
+
+// errorBeforeUsage returns the line before the help that a program prints after a wrong argument, or "".
+func errorBeforeUsage(output string) string {
+	if at := usageStart.FindStringIndex(output); at != nil {
+		return lastLine(output[:at[0]])
+	}
+	return ""
 }
 
 func lastLine(output string) string {

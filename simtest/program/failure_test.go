@@ -53,6 +53,7 @@ func TestProgramFailures(t *testing.T) {
 		summary, frame string // both empty: no violation
 	}{
 		{"exit", failingFile(fatal), "log is corrupt", ""},
+		{"wrong flag", failingFile(tool("fail", "-bogus")), "status 2: flag provided but not defined: -bogus", ""},
 		{"allowed exit", failingFile(allowExit(fatal, 1)), "", ""},
 		{"allowed last line", failingFile(allowAfter(fatal, "corrupt")), "", ""},
 		{"another last line is allowed", failingFile(allowAfter(fatal, "shutting down")), "extend allow-exit-after", ""},

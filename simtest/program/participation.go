@@ -27,11 +27,22 @@ func (m *monitor) recordStarts(o *harness.Outcome) {
 	}
 }
 
-// MissingNode explains why some node has never started, or returns "". Package simtest calls it.
+// MissingNode explains why some node has never started, if the scenario may be at fault. It returns ""
+// if the awaited node was restarted and another has been ready: the scenario then works, and the program
+// has not recovered. Package simtest calls it.
 func (m *monitor) MissingNode() string {
-	for _, node := range sortedKeys(m.starts) {
-		if awaited := m.starts[node].awaited; awaited != "" {
-			return fmt.Sprintf("%s still waits for %s to be ready", node, awaited)
+	nodes := sortedKeys(m.starts)
+	for _, node := range nodes {
+		name := m.starts[node].awaited
+		awaited := m.starts[name]
+		if awaited == nil || awaited.awaited != "" { // the end of the chain decides
+			continue
+		}
+		hasReadyPeer := slices.ContainsFunc(nodes, func(peer string) bool {
+			return m.starts[peer].everReady && m.starts[peer].spec == awaited.spec
+		})
+		if awaited.processes <= 1 || !hasReadyPeer {
+			return fmt.Sprintf("%s still waits for %s to be ready", node, name)
 		}
 	}
 	return ""

@@ -24,7 +24,8 @@ const readyStep = 100 * time.Millisecond
 
 // nodeStart is how far one node has come with its start, over all its processes.
 type nodeStart struct {
-	spec *Program
+	spec      *Program
+	processes int // that have started
 	// everReady is set once any process of the node was ready, and initialized once one was on its
 	// present disk.
 	everReady, initialized bool
@@ -125,6 +126,7 @@ func (p *process) awaitTurn(t env.Task, e env.Env) error {
 		}
 	}
 	own.awaited = ""
+	own.processes++
 	return nil
 }
 

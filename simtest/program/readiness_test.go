@@ -76,6 +76,11 @@ func TestStartThatNeverSucceeds(t *testing.T) {
 	waits.WaitFor, waits.ReadyLog = waitForFirst, "misspelled"
 	waitsWithClients := failingFile(waits)
 	waitsWithClients.Topology.Region[0].Nodes = 2
+	stuck := tool("cluster", "-listen=1s")
+	stuck.WaitFor, stuck.Env = waitForPrevious, []string{"LISTEN={if-other-node 127.0.0.1}"}
+	stuck.Ready = "GET /health"
+	stuckAfterCrash := failingFile(stuck, "at T+1500ms crash n2 for 100ms")
+	stuckAfterCrash.Topology.Region[0].Nodes = 3
 	early := tool("cluster", "{if-first-node -listen=1500ms}", "{if-other-node -join=n1:8080}")
 	rejected := tool(append(early.Args, "-refusal=no leader")...)
 	wrong := tool("cluster", "{if-other-node -join=n1:81}")
@@ -87,6 +92,7 @@ func TestStartThatNeverSucceeds(t *testing.T) {
 	}{
 		{"never ready", clusterFile(waits), run.ExitVacuous, "it never started, because n1 never became ready"},
 		{"never ready, with clients", waitsWithClients, run.ExitUnknown, "n2 still waits for n1 to be ready"},
+		{"never ready after a crash", stuckAfterCrash, run.ExitLiveness, "because n2 never became ready"},
 		{"early joiner", clusterFile(early), run.ExitOK, "wait-for prevents that"},
 		{"rejected joiner", clusterFile(rejected), run.ExitOK, "no leader"},
 		{"wrong port", clusterFile(wrong), run.ExitSafety, "connection refused"},

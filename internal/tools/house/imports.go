@@ -178,6 +178,7 @@ var libraries = []string{
 	"github.com/peterh/liner",       // line editing at the SQL prompt
 	"github.com/mattn/go-runewidth", // how wide a terminal shows a text
 	"github.com/nats-io",
+	"github.com/gomodule/redigo",    // sends the commands of Redis to guests
 	"github.com/tetratelabs/wazero", // runs guests
 	"golang.org/x/tools",
 	"golang.org/x/exp/apidiff", // compares the API with the releases
