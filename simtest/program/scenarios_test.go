@@ -3,10 +3,12 @@ package program
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"simulacrum/checker/history"
+	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/simtest"
 	"simulacrum/simtest/run"
@@ -27,8 +29,26 @@ func TestPublicScenarios(t *testing.T) {
 		if _, err := Load(file); err != nil {
 			t.Error(err)
 		}
-		if name := filepath.Base(file); !strings.Contains(string(page), "`"+name+"`") {
+		if name := filepath.Base(file); !regexp.MustCompile("[` ]" + name).Match(page) {
 			t.Errorf("docs/findings.md does not name %s", name)
+		}
+	}
+}
+
+// TestPublicPlans checks that each plan that the manual names can be parsed.
+func TestPublicPlans(t *testing.T) {
+	page, err := os.ReadFile("../../docs/findings.md")
+	names := regexp.MustCompile(`plans/\S+`).FindAllString(string(page), -1)
+	if err != nil || len(names) == 0 {
+		t.Fatal(names, err)
+	}
+	for _, name := range names {
+		text, err := nemesis.ReadText("../../scenarios/guests/" + name)
+		if err == nil {
+			_, err = nemesis.ParsePlan(text)
+		}
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
