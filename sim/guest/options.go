@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/tetratelabs/wazero/api"
-
-	"simulacrum/sim/network"
 )
 
 // socketOption is the level of an option in the upper half and its name in the lower, with the
@@ -73,10 +71,8 @@ func (f *file) applyOptions() {
 		f.socket.noFragments = mode == discoveryDo || mode == discoveryProbe
 	case stream:
 		f.conn.userTimeout = time.Duration(f.options[optionUserTimeout]) * time.Millisecond
+		f.conn.keepAlive = f.keepAlive()
 		f.conn.applyTimeouts()
-		if link, ok := f.conn.link.(*network.Conn); ok { // a tunnel's Stream detects a lost server itself
-			link.SetKeepAlive(f.keepAlive())
-		}
 	}
 }
 

@@ -24,17 +24,22 @@ type dialing struct {
 
 func (c *conn) dialLimit() time.Duration { return min(dialTimeout, cmp.Or(c.userTimeout, dialTimeout)) }
 
-// applyTimeouts passes the time-outs of Linux to the network. A tunnel has those of its Stream.
+// applyTimeouts passes the time-outs and keep-alives of Linux to the network. A tunnel's Stream detects a
+// lost server itself.
 func (c *conn) applyTimeouts() {
 	link, ok := c.link.(*network.Conn)
 	if !ok {
 		return
 	}
-	t := network.Timeouts{Dial: c.dialLimit(), Data: cmp.Or(c.userTimeout, dataTimeout)}
-	if !c.open { // the segment that names the port is still part of the handshake
-		t.Data = t.Dial
+	if c.open {
+		link.SetTimeouts(network.Timeouts{Dial: c.dialLimit(), Data: cmp.Or(c.userTimeout, dataTimeout)})
+		link.SetKeepAlive(c.keepAlive)
+		return
 	}
-	link.SetTimeouts(t)
+	// The segment that names the port and its answer are part of the handshake. Probes stand in for the
+	// repeated SYN, which would find out that the peer has lost power before it answered.
+	link.SetTimeouts(network.Timeouts{Dial: c.dialLimit(), Data: c.dialLimit()})
+	link.SetKeepAlive(network.KeepAlive{Idle: firstDialRetry, Interval: firstDialRetry, Count: int(c.dialLimit() / firstDialRetry)})
 }
 
 // retryDial repeats a dial that has met a full backlog when Linux would, or lets it time out.

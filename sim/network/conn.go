@@ -39,6 +39,7 @@ type Conn struct {
 	dialedAt    sim.Time
 	dialTimeout sim.EventID
 	synRTO      time.Duration
+	redials     bool // see SetTimeouts
 }
 
 var _ env.Conn = (*Conn)(nil)

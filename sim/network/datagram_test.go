@@ -119,3 +119,31 @@ func TestSetTimeouts(t *testing.T) {
 	r.run(2 * time.Second)
 	a.wantClosed(env.ErrUnreachable, env.ErrUnreachable)
 }
+
+// A dial with a long time-out does not wait for an answer that nobody will send again.
+func TestDialIsRepeatedAfterLostAnswer(t *testing.T) {
+	for name, lose := range map[string]func(*rig, *peer){
+		"time-out": func(r *rig, _ *peer) { r.run(20 * time.Second) },
+		"power loss": func(r *rig, b *peer) {
+			r.net.PowerOff("b")
+			b.machine.Kill("test")
+			b.boot()
+		},
+	} {
+		r := newRig(t, 1, network.Config{})
+		a, b := r.add("a", here), r.add("b", there)
+		cut := r.net.Cut([]string{"b"}, []string{"a"}, network.Drop)
+		a.do(func() {
+			c := a.dial("b")
+			c.(*network.Conn).SetTimeouts(network.Timeouts{Dial: time.Minute, Data: time.Minute})
+			_ = c.Send(&number{n: 7})
+		})
+		r.run(time.Second)
+		lose(r, b)
+		cut.Heal()
+		r.run(5 * time.Second)
+		if len(b.accepted) != 2 || !slices.Equal(b.got, []uint64{7}) || len(a.closed) > 0 {
+			t.Errorf("%s: %d dials arrived with %v, and the dialer got %v", name, len(b.accepted), b.got, a.closed)
+		}
+	}
+}

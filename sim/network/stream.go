@@ -442,13 +442,15 @@ func (st *stream) clear() {
 	}
 }
 
-// discard drops all segments and ends the stream, without notifying the receiver.
+// discard drops all segments and ends the stream, without notifying the receiver. A receiver that still
+// dials may try again.
 func (st *stream) discard() {
 	st.clear()
 	st.end()
 	if st.to != nil {
 		st.to.resumeKeepAlive()
 	}
+	st.redialIfUnanswered()
 }
 
 func (st *stream) end() {

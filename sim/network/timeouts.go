@@ -16,8 +16,10 @@ type Timeouts struct {
 }
 
 // SetTimeouts replaces Config.DialTimeout and Config.Timeout for this end. A wait that has begun keeps
-// its start, and gets the new length.
+// its start, and gets the new length. A dial is then also repeated if its answer is lost for good, which
+// the short default leaves to the caller.
 func (c *Conn) SetTimeouts(t Timeouts) {
+	c.redials = true
 	if t == c.timeouts || c.settled() {
 		return
 	}
@@ -38,6 +40,19 @@ func (c *Conn) armDialTimeout() {
 		c.net.stats.Unreachable++
 		c.fail(env.ErrUnreachable)
 	})
+}
+
+// redialIfUnanswered is called when a stream is discarded. If it held the answer to a dial, the dialer
+// forgets the end that had accepted it, and tries again.
+func (st *stream) redialIfUnanswered() {
+	dialer := st.to
+	if dialer == nil || !dialer.redials || dialer.state != opening || dialer.peer != st.from {
+		return
+	}
+	dialer.peer, dialer.out.to = nil, nil
+	st.from.peer, st.to = nil, nil
+	st.from.retire()
+	dialer.synLost()
 }
 
 // armTimeout starts the wait for an acknowledgement, unless it has begun.

@@ -39,7 +39,7 @@ func (m *monitor) MissingNode() string {
 			continue
 		}
 		hasReadyPeer := slices.ContainsFunc(nodes, func(peer string) bool {
-			return m.starts[peer].everReady && m.starts[peer].spec == awaited.spec
+			return m.starts[peer].everReady && m.starts[peer].spec.Name == awaited.spec.Name
 		})
 		if awaited.processes <= 1 || !hasReadyPeer {
 			return fmt.Sprintf("%s still waits for %s to be ready", node, name)

@@ -80,3 +80,15 @@ func TestIdleParameterIsReported(t *testing.T) {
 		}
 	}
 }
+
+// A dial without a deadline ends soon if its peer loses power between accepting it and answering.
+func TestDialOutlivesItsPeer(t *testing.T) {
+	soak.Slow(t)
+	// Each of the four messages of the handshake takes 300 ms, so the third arrives at 1.9 s.
+	p := tool("cluster", "-delay=1s", "{if-other-node -join=n1:8080}", "{if-first-node -delay=0s}")
+	p.AllowExit = []int{1}
+	f := clusterFile(p, "at T+500ms degrade n1|n2 for 3s delay=300ms", "at T+2s partition one-way n1|n2 for 500ms", "at T+2100ms power-loss n1 for 1s")
+	if log := logOf(t, runFile(t, f), "n2"); !regexp.MustCompile(`T\+[3-5]\..*connection reset`).MatchString(log) {
+		t.Error(log)
+	}
+}

@@ -17,10 +17,12 @@ import (
 func cluster(flags *flag.FlagSet, args []string) {
 	join := flags.String("join", "", "exit unless this address accepts a connection")
 	refusal := flags.String("refusal", "", "the message of that exit, in place of the error")
+	delay := flags.Duration("delay", 0, "begin after this time")
 	listen := flags.Duration("listen", 0, "listen after this time")
 	healthy := flags.Duration("healthy", 0, "answer with status 503 until this time, and then write a line")
 	flags.Parse(args)
 	fmt.Printf("started with %q and ROLE=%s\n", flags.Args(), os.Getenv("ROLE"))
+	time.Sleep(*delay)
 	if *join != "" {
 		if _, err := net.Dial("tcp", *join); err != nil {
 			log.Fatal(cmp.Or(*refusal, err.Error()))
