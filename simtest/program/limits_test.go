@@ -2,6 +2,7 @@ package program
 
 import (
 	"fmt"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -138,10 +139,10 @@ func TestTestsThatReachLimits(t *testing.T) {
 
 // testBlame checks which failures of testdata/limited count as caused by portable code.
 func testBlame(t *testing.T, module, dir string) {
-	for _, c := range []struct{ test, blamed, note string }{
-		{"TestBlameStack", "sum has portable code", "TestBlameStack failed: panic: runtime error: index out of range"},
-		{"TestBlameResult", "usage has portable code", "unsupported operation"},
-		{"TestBlameNone", "", ""},
+	for _, c := range []struct{ test, suspect, blamed, note string }{
+		{"TestBlameStack", "sum", "sum has portable code", "TestBlameStack failed: panic: runtime error: index out of range"},
+		{"TestBlameResult", "usage", "usage has portable code", "unsupported operation"},
+		{"TestBlameNone", "sum", "", ""},
 	} {
 		tests, err := LoadTests(Program{Module: module, Args: []string{"-test.run=" + c.test}}, dir, time.Hour)
 		if err != nil {
@@ -156,8 +157,8 @@ func testBlame(t *testing.T, module, dir string) {
 		if isBlamed != (c.blamed != "") || !strings.Contains(details, c.blamed) || !strings.Contains(fmt.Sprint(r.TestNotes), c.note) {
 			t.Errorf("%s: exit code %d, status %d, details %q, notes %v", c.test, r.Exit, r.Status, details, r.TestNotes)
 		}
-		if !slices.Equal(r.ToCompare, []string{c.test}) {
-			t.Errorf("%s: the tests to compare are %q", c.test, r.ToCompare)
+		if !slices.Equal(r.ToCompare, []string{c.test}) || len(r.Portable) != 1 || path.Base(r.Portable[0]) != c.suspect {
+			t.Errorf("%s: the tests to compare are %q, for %q", c.test, r.ToCompare, r.Portable)
 		}
 	}
 }

@@ -186,20 +186,29 @@ func (r *TestRun) failuresAt(blocking []guest.Limit) (notes []TestNote) {
 	return notes
 }
 
-// addComparisons lists the tests that failed in a binary that ran portable code.
+// addComparisons lists the failed tests and the portable code that may have caused their failures. Code
+// that computes is included even if no failure has passed through it, since a wrong result shows later.
 func (r *TestRun) addComparisons(blocked []guest.Limit, limits *testLimits) {
-	tests := slices.Clone(limits.failed)
-	if len(limits.substitutes) == 0 {
-		tests = nil
+	add := func(test, text string) {
+		top, _, _ := strings.Cut(test, "/")
+		pkg, _, _ := strings.Cut(text, " ")
+		r.ToCompare, r.Portable = withName(r.ToCompare, top), withName(r.Portable, pkg)
 	}
 	for _, l := range blocked {
 		if l.Kind == guest.LimitLinuxCode && l.Test != "" {
-			tests = append(tests, l.Test)
+			add(l.Test, l.Detail)
 		}
 	}
-	for _, test := range tests {
-		top, _, _ := strings.Cut(test, "/")
-		r.ToCompare = withName(r.ToCompare, top)
+	failed := limits.failed
+	if limits.crashedIn != "" {
+		failed = append(slices.Clip(failed), limits.crashedIn)
+	}
+	for _, s := range limits.ran {
+		for _, test := range failed {
+			if s.Kind == guest.SubstituteComputes {
+				add(test, s.Text)
+			}
+		}
 	}
 }
 

@@ -69,9 +69,9 @@ type TestRun struct {
 	// Undecided names the tests that passed without a program or a file that go test would give them.
 	// Each has the verdict unknown, from the check "test NAME".
 	Undecided []string
-	// ToCompare names the top-level tests that failed while some package ran portable code. Only go test
-	// can show whether they fail with the code for Linux too.
-	ToCompare []string
+	// ToCompare names the top-level tests that may have failed because of the portable code of the packages
+	// in Portable. Only go test can show whether they fail with the code for Linux too.
+	ToCompare, Portable []string
 	// Paused is set if the seed has drawn pauses: see Tests.DrawsPauses.
 	Paused bool
 	// MissingVariables are the environment variables that the program looked for in vain.

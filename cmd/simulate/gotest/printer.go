@@ -92,7 +92,7 @@ func (p *printer) seed(r *program.TestRun, exit int) {
 		}
 	}
 	if command := p.natively(p.pkg, r.ToCompare); len(r.ToCompare) > 0 && p.isNew(command) {
-		p.printf("to compare with the code for Linux: %s\n", command)
+		p.printf("the portable code of %s may be the cause; compare with the code for Linux:\n    %s\n", strings.Join(r.Portable, ", "), command)
 	}
 }
 

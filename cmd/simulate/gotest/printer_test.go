@@ -18,10 +18,10 @@ func TestConverterIsAsNewAsGuest(t *testing.T) {
 
 func TestComparisonWithLinux(t *testing.T) {
 	command, out := newTester(t, "-tags a,b")
-	r := &program.TestRun{Result: &run.Result{}, Exited: true, ToCompare: []string{"TestA", "TestB"}}
+	r := &program.TestRun{Result: &run.Result{}, Exited: true, ToCompare: []string{"TestA", "TestB"}, Portable: []string{"example.test/hash"}}
 	newPrinter(command.options, command.console, "example.test/p@v1.0.0").seed(r, run.ExitUnknown)
 	const want = "go get -t example.test/p@v1.0.0 && go test -run '^(TestA|TestB)$' -tags a,b example.test/p\n"
-	if !strings.HasSuffix(out.String(), want) {
+	if !strings.HasSuffix(out.String(), want) || !strings.Contains(out.String(), "code of example.test/hash") {
 		t.Errorf("got %q, want %q", out, want)
 	}
 }
