@@ -33,16 +33,19 @@ type Substitute struct {
 	// Function is the portable function that runs, as a traceback names it. It is "" if the package only
 	// announces at its initialization that it differs.
 	Function string
+	// InInitializer is set if the initializer of some package has called that function.
+	InInitializer bool
 }
+
+// HandlesData reports whether the substitute can have touched the program's files or messages. An
+// initializer has none yet: it sizes buffers, often for a feature that the program never uses.
+func (s Substitute) HandlesData() bool { return s.Kind == SubstituteActs && !s.InInitializer }
 
 // RecentSubstitute is a portable function that a goroutine has called within the last second, with no
 // failed system call since. If that goroutine now fails, the function's result is the likely cause.
 // Functions that only compute do not count, since they return what those for Linux would.
 type RecentSubstitute struct {
 	Substitute
-	// InInitializer is set if the initializer of a package made the call.
-	InInitializer bool
-
 	goroutine uint64
 	at        time.Duration
 }
@@ -74,8 +77,8 @@ func substituteRan(g *guest, m api.Memory, a []uint64) errno {
 	}
 	if s.Function != "" && s.Kind != SubstituteComputes {
 		_, goroutine := g.control.running()
-		inInitializer := slices.ContainsFunc(stack, initializerFrame.MatchString)
-		g.substitute = &RecentSubstitute{Substitute: s, InInitializer: inInitializer, goroutine: goroutine, at: g.env.Mono()}
+		s.InInitializer = slices.ContainsFunc(stack, initializerFrame.MatchString)
+		g.substitute = &RecentSubstitute{Substitute: s, goroutine: goroutine, at: g.env.Mono()}
 	}
 	g.cfg.Substitute(s)
 	return 0

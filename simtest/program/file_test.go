@@ -21,7 +21,7 @@ func TestMistakes(t *testing.T) {
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "value = \"x\"\n", "in parentheses"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "swap = \"PUT /{key} {value}\"\n", "both {expect} and {value}"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "swapped = \"x\"\n", "swap and swapped must be set together"},
-		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "protocol = \"grpc\"\n", "http or line"},
+		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "protocol = \"grpc\"\n", "http, line or redis"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[checks]\nmodel = \"x\"\n", "use one of register"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[faults]\nfamilies = [\"x\"]\n", "use process, power"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[faults]\nplan = [\"crash\"]\n", "scenario.toml:8: "},

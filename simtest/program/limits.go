@@ -24,8 +24,8 @@ type limitReport struct {
 	refused     []string           // requests that failed; a program may do without them
 	omissions   []string           // see build.Omissions
 	substitutes []guest.Substitute // that have run
-	// suspects counts the substitutes that can explain any violation.
-	suspects int64
+	// suspects are the texts of the substitutes that can explain any violation.
+	suspects []string
 	// fatal describes the limit that has ended the run, and failure what it did to the program.
 	fatal, failure string
 }
@@ -41,12 +41,11 @@ func (r *limitReport) addOmissions(lines []string) {
 
 // addSubstitute records portable code that has run, once for each package.
 func (r *limitReport) addSubstitute(s guest.Substitute) {
-	s = guest.Substitute{Text: s.Text, Kind: s.Kind}
-	if !slices.Contains(r.substitutes, s) {
+	if s.HandlesData() {
+		r.suspects = withName(r.suspects, s.Text)
+	}
+	if !slices.ContainsFunc(r.substitutes, func(other guest.Substitute) bool { return other.Text == s.Text }) {
 		r.substitutes = append(r.substitutes, s)
-		if s.Kind == guest.SubstituteActs {
-			r.suspects++
-		}
 	}
 }
 
@@ -61,8 +60,8 @@ func (r *limitReport) verdicts() []checker.Verdict {
 		}
 	}
 	v.Summary = strings.Join(lines, "; ")
-	if r.suspects > 0 {
-		v.Counts = []checker.Count{{Name: harness.SuspectPackages, N: r.suspects}}
+	if len(r.suspects) > 0 {
+		v.Counts = []checker.Count{{Name: harness.SuspectPackages, N: int64(len(r.suspects))}}
 	}
 	if r.fatal != "" {
 		v.Valid, v.Summary = checker.Unknown, r.fatal

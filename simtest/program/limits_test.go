@@ -41,6 +41,7 @@ func TestLimitsAreNotViolations(t *testing.T) {
 		{"file after usage", run.ExitSafety, "usage_linux.go"},
 		{"usage elsewhere", run.ExitSafety, "usage_linux.go"},
 		{"old usage", run.ExitSafety, "usage_linux.go"},
+		{"prepared", run.ExitSafety, "queue_linux.go"},
 		{"no usage", run.ExitSafety, "usage_linux.go"},
 		{"no sum", run.ExitSafety, "sum_amd64.go"},
 		{"nothing", run.ExitSafety, "did not get a system call"},

@@ -54,7 +54,7 @@ func (t *testLimits) withhold(l guest.Limit) {
 // make the test fail at any later time.
 func (t *testLimits) substituteRan(s guest.Substitute) {
 	t.substitutes, t.ran = withName(t.substitutes, s.Text), append(t.ran, s)
-	if s.Kind != guest.SubstituteActs {
+	if !s.HandlesData() {
 		return
 	}
 	t.reached(guest.Limit{Kind: guest.LimitLinuxCode, Detail: s.Text, Test: s.Test})

@@ -6,3 +6,5 @@ import "errors"
 
 // MakeQueue fails.
 func MakeQueue() error { return errors.ErrUnsupported }
+
+func alignment() int { return 4 }

@@ -63,7 +63,7 @@ func needs(_ *flag.FlagSet, args []string) {
 		go func() { done <- usage.Read() }()
 		<-done
 		log.Fatal("bad flag")
-	case "old usage":
+	case "old usage", "prepared":
 		log.Fatal("bad flag")
 	case "sum":
 		sum.Of(nil)
