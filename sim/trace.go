@@ -13,6 +13,7 @@ type trace struct {
 	events      uint64 // executed so far; also the number of the present event
 	hash        uint64
 	checkpoints []uint64
+	times       eventTimes
 	label       string // of the present event
 	record      bool
 	from, to    uint64
@@ -80,6 +81,9 @@ func (t *trace) event(s *Sim, sl *slot) {
 	t.events++
 	t.label = sl.label
 	t.feed(uint64(s.now), sl.proc.name^sl.proc.id, hashString(sl.label))
+	if s.now >= t.times.next {
+		t.times.mark(t.events, s.now)
+	}
 	if t.events%checkpointEvery == 0 {
 		t.checkpoints = append(t.checkpoints, t.hash)
 	}

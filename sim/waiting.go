@@ -17,7 +17,7 @@ type WaitingTask struct {
 	Since   Time
 	// Errand is that of the event in which the task began to wait.
 	Errand Errand
-	// Stack lists the calls outside the kernel, innermost first, as "pkg.Func file.go:12".
+	// Stack lists the calls outside the simulator, innermost first, as "pkg.Func file.go:12".
 	Stack []string
 }
 
@@ -51,20 +51,22 @@ func (t *Task) sampleStack() {
 	for more := true; more; {
 		var f runtime.Frame
 		f, more = frames.Next()
-		if !isSchedulerFrame(f.Function) {
+		if !IsSimulatorFrame(f) {
 			*t.sample = append(*t.sample, fmt.Sprintf("%s %s:%d", path.Base(f.Function), path.Base(f.File), f.Line))
 		}
 	}
 	t.sample = nil
 }
 
-// isSchedulerFrame reports whether a function belongs to the kernel or to the coroutines below it.
-func isSchedulerFrame(function string) bool {
+// IsSimulatorFrame reports whether a call belongs to the simulator or to the coroutines below it, and
+// not to the system under test.
+func IsSimulatorFrame(f runtime.Frame) bool {
 	// The module's path is removed first, because a host name contains dots.
-	rel, ours := modpath.Cut(function)
+	rel, ours := modpath.Cut(f.Function)
 	pkg, _, _ := strings.Cut(rel, ".")
-	if ours {
-		return pkg == "sim" || pkg == "sim/env"
+	if !ours {
+		return pkg == "runtime" || pkg == "iter"
 	}
-	return pkg == "runtime" || pkg == "iter"
+	top, _, _ := strings.Cut(pkg, "/")
+	return (top == "sim" || top == "simtest") && !strings.HasSuffix(f.File, "_test.go")
 }
