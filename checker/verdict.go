@@ -128,6 +128,14 @@ type Verdict struct {
 	Event uint64 `json:"event,omitempty"`
 	// Since is from when on it was wrong, in virtual ns, where a time is known and no event.
 	Since int64 `json:"since_ns,omitempty"`
+	// LastCorrect is when a check that takes samples last saw a correct state, in virtual ns. The
+	// violation began at some time after that. It is 0 for other checks.
+	LastCorrect int64 `json:"last_correct_ns,omitempty"`
+	// Evidence distinguishes a violation from others with the same summary and another cause, such as
+	// "after a power loss". It has no times, numbers or names of nodes.
+	Evidence string `json:"evidence,omitempty"`
+	// Nodes are those whose state is wrong, if the check knows.
+	Nodes []string `json:"nodes,omitempty"`
 	// Ops are the ids of the operations that prove a violation.
 	Ops []int `json:"ops,omitempty"`
 	// WrongOps are those of the first example whose results are wrong, if the check distinguishes

@@ -64,7 +64,7 @@ type CurvePoint struct {
 	Event  uint64 `json:"event,omitempty"`
 	Failed int    `json:"failed"`
 	Total  int    `json:"total"`
-	// Other counts the futures in which the same check found another violation. They are not
+	// Other counts the futures that have another violation. They are not
 	// included in Failed.
 	Other int `json:"other,omitempty"`
 }

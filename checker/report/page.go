@@ -284,6 +284,8 @@ func (p *page) verdict(r *Report) {
 		}
 	case r.Race != nil:
 		p.Reason = r.Race.Caption
+	case r.Timeline != nil:
+		p.Reason = r.Timeline.Check + ": " + r.Timeline.Message
 	default:
 		p.Reason = vs[0].Check + ": " + vs[0].Summary
 	}

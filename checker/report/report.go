@@ -74,6 +74,8 @@ type Report struct {
 	Diagram *Diagram
 	// Race is the race of an application that caused the violation. The page begins with it, and has no Diagram.
 	Race *Sketch
+	// Timeline leads to the earliest anomaly, with which the page then begins; nil leaves the section out.
+	Timeline *Timeline
 	// Explanation is shown after the verdict; nil leaves the section out.
 	Explanation *Explanation
 	// Files are those that somebody else writes into the same directory.

@@ -100,8 +100,9 @@ func (r *Report) results() ([]byte, error) {
 		Messages    []Cost            `json:"messages,omitempty"`
 		Places      *Places           `json:"places,omitempty"`
 		Explanation *Explanation      `json:"explanation,omitempty"`
+		Timeline    *Timeline         `json:"timeline,omitempty"`
 		Trace       string            `json:"trace,omitempty"`
-	}{checker.Worst(vs...), r.Skewed, vs, r.Costs, r.Places, r.Explanation, r.TraceHash}, "", "  ")
+	}{checker.Worst(vs...), r.Skewed, vs, r.Costs, r.Places, r.Explanation, r.Timeline, r.TraceHash}, "", "  ")
 }
 
 // certified tells whether some verdict has evidence to give.

@@ -9,6 +9,8 @@ type Description struct {
 	// Warnings are those of Result.Warnings that are known before the run, and UnusedKeys those about
 	// keys which the run ignores or replaces. Both have one on each line, so that the struct is comparable.
 	Warnings, UnusedKeys string
+	// Known are the findings that the scenario and the request name as known.
+	Known Known
 	// GuestBuild describes the build of the scenario's guest programs; "" if it has none.
 	GuestBuild string
 	// Commit is that of the source of the guests or of the application; "" if it is unknown, or if

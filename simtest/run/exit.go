@@ -35,7 +35,7 @@ func Gravest(a, b int) int {
 	return a
 }
 
-// Judge sets the result's exit code, outcome and guarantees from its other fields. A verdict with an
+// Judge sets the result's exit code, outcome, guarantees and findings from its other fields. A verdict with an
 // unknown word is an internal error.
 func (r *Result) Judge() {
 	code := ExitOK
@@ -50,6 +50,7 @@ func (r *Result) Judge() {
 	}
 	r.Exit, r.Outcome = code, Outcomes[code]
 	r.Guarantees = r.guaranteeStates()
+	r.Findings = fold(r.anomalies())
 }
 
 func (v Verdict) Exit() int {

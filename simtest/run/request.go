@@ -63,6 +63,8 @@ type Request struct {
 	// ShrinkJobs is the number of concurrent runs in Runner.Shrink. Above 1, its argument same is
 	// called concurrently.
 	ShrinkJobs int
+	// Known are the findings that reports and shrinkers pass over, besides those that the scenario names.
+	Known Known
 	// Watchdog is given the run's simulation to watch. Once sets it.
 	Watchdog *watchdog.Watchdog
 }
@@ -83,7 +85,7 @@ func (q Request) Again() string { return q.Command(cmp.Or(q.Program, "simulate")
 // Command is the same for a program of another name.
 func (q Request) Command(program string) string {
 	if l := q.Lineage; l != nil { // only its stored scenario describes the run
-		q = Request{Scenario: filepath.Join(q.Out, PinnedFile), Seed: l.Seed, Reference: q.Reference, Into: q.Into}
+		q = Request{Scenario: filepath.Join(q.Out, PinnedFile), Seed: l.Seed, Reference: q.Reference, Into: q.Into, Known: q.Known}
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s -scenario %s -seed %d", program, Quote(q.Scenario), q.Seed)
@@ -113,6 +115,7 @@ func (q Request) Command(program string) string {
 	if q.Reference != "" {
 		fmt.Fprintf(&b, " -reference %s", Quote(q.Reference))
 	}
+	b.WriteString(q.Known.Flags())
 	if q.Into != "" {
 		fmt.Fprintf(&b, " -out %s", Quote(q.Into))
 	}
@@ -132,6 +135,15 @@ func (q Request) View() string {
 	if q.Until > 0 {
 		line += fmt.Sprintf(" -until %v", q.Until)
 	}
+	if q.Reference != "" {
+		line += " -reference " + Quote(q.Reference)
+	}
+	return line + " " + Quote(q.Out)
+}
+
+// OnFolder returns the command line that gives the run's folder to the subcommand shrink or explain.
+func (q Request) OnFolder(subcommand string) string {
+	line := cmp.Or(q.Program, "simulate") + " " + subcommand + q.Known.Flags()
 	if q.Reference != "" {
 		line += " -reference " + Quote(q.Reference)
 	}

@@ -91,6 +91,10 @@ type Result struct {
 	Parameters    *Parameters           `json:"parameters,omitempty"`
 	// Guarantees has "held", "violated", "undecided" or "untested" by name. Judge sets it.
 	Guarantees map[string]string `json:"guarantees,omitempty"`
+	// Findings are the anomalies that no earlier one explains, the earliest first. Judge sets them.
+	Findings []Finding `json:"findings,omitempty"`
+	// Timeline leads to the first finding. It is set if a full report was written.
+	Timeline *report.Timeline `json:"timeline,omitempty"`
 	// Sketch shows the violation that decides the exit code.
 	Sketch *report.Sketch `json:"sketch,omitempty"`
 	// Chart is set for a run that did not pass, if it has a history.
@@ -191,6 +195,12 @@ type Verdict struct {
 	// Unlocated is set if the check knows no operation or time, so that Event is only the end of
 	// the clients' work.
 	Unlocated bool `json:"unlocated,omitempty"`
+	// At is the time of Event, or 0 if that is not known.
+	At int64 `json:"at_ns,omitempty"`
+	// Ops are the operations of the first example. LastCorrect and Evidence are those of checker.Verdict.
+	Ops         []int  `json:"ops,omitempty"`
+	LastCorrect int64  `json:"last_correct_ns,omitempty"`
+	Evidence    string `json:"evidence,omitempty"`
 }
 
 // The words of verdicts.

@@ -38,6 +38,8 @@ func conditionOf(tag string) string {
 		return "matters only if the system under test uses it"
 	case "speed":
 		return "changes only the speed of the simulator"
+	case "sweep":
+		return "changes only the verdict of a sweep, and which finding is shrunk or explained"
 	case "label":
 		return "only labels the run"
 	}

@@ -35,6 +35,8 @@ type Scenario struct {
 	// Require maps probes and other counted events to how often each run must see them. A run with
 	// fewer is vacuous.
 	Require map[string]int64 `toml:"require,omitempty"`
+	// Known names the findings that fail no sweep: see run.Known.
+	Known []string `toml:"known,omitempty" effect:"sweep"`
 	// Origin is set in the file of a stored run.
 	Origin *Origin `toml:"origin,omitempty"`
 

@@ -28,7 +28,7 @@ const reservedInNames = " /,|=:"
 
 // Validate returns the first key that is wrong, and an error with the remedy.
 func (s *Scenario) Validate() (toml.Key, error) {
-	checks := []func() (toml.Key, error){s.validateTimes, s.validateTopology, s.validateMachines, s.validateHardware, s.validateNetwork, s.validateFaults, s.validateSLO, s.validateRequire, s.validateVariation, s.validateForks, s.validateOriginalPlan, s.validateChoices, s.Origin.Validate}
+	checks := []func() (toml.Key, error){s.validateTimes, s.validateTopology, s.validateMachines, s.validateHardware, s.validateNetwork, s.validateFaults, s.validateSLO, s.validateRequire, s.validateKnown, s.validateVariation, s.validateForks, s.validateOriginalPlan, s.validateChoices, s.Origin.Validate}
 	for _, check := range checks {
 		if key, err := check(); err != nil {
 			return key, err

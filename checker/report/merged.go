@@ -1,0 +1,64 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Timeline merges what happened on the nodes that an anomaly involves, up to that anomaly.
+type Timeline struct {
+	// Title names the anomaly, and Message is what its check said.
+	Title   string `json:"title"`
+	Message string `json:"message"`
+	// Check has found it.
+	Check   string          `json:"check"`
+	Nodes   []string        `json:"nodes"`
+	Entries []TimelineEntry `json:"entries"`
+	// Omitted counts the entries that were beyond the limits.
+	Omitted int `json:"omitted,omitempty"`
+}
+
+// TimelineEntry is one line of a Timeline.
+type TimelineEntry struct {
+	At    int64  `json:"at_ns"`
+	Event uint64 `json:"event,omitempty"`
+	// Where names the machines, and the range if there is one.
+	Where string `json:"where"`
+	// Kind is one word, such as "fault" or "log".
+	Kind string `json:"kind"`
+	Text string `json:"text"`
+	// Source is the function, the file and the line of a probe.
+	Source string `json:"source,omitempty"`
+	// Minor is set for an entry that the short form omits.
+	Minor bool `json:"minor,omitempty"`
+}
+
+// Clock returns the entry's time in the notation of traces.
+func (e TimelineEntry) Clock() string { return fmt.Sprintf("T+%.6fs", time.Duration(e.At).Seconds()) }
+
+// Short returns the timeline without its minor entries.
+func (t *Timeline) Short() *Timeline {
+	short := *t
+	short.Entries = slices.DeleteFunc(slices.Clone(t.Entries), func(e TimelineEntry) bool { return e.Minor })
+	short.Omitted += len(t.Entries) - len(short.Entries)
+	return &short
+}
+
+// String returns a line for each entry, in columns.
+func (t *Timeline) String() string {
+	var clock, where, kind int
+	for _, e := range t.Entries {
+		clock, where, kind = max(clock, len(e.Clock())), max(where, len(e.Where)), max(kind, len(e.Kind))
+	}
+	var b strings.Builder
+	for _, e := range t.Entries {
+		fmt.Fprintf(&b, "%-*s  %-*s  %-*s  %s", clock, e.Clock(), where, e.Where, kind, e.Kind, e.Text)
+		if e.Source != "" {
+			fmt.Fprintf(&b, "  (%s)", e.Source)
+		}
+		b.WriteByte('\n')
+	}
+	return b.String()
+}

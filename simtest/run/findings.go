@@ -1,0 +1,247 @@
+package run
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/internal/guarantee"
+	"simulacrum/simtest/internal/pattern"
+)
+
+// Finding is one anomaly of a run.
+type Finding struct {
+	// Name is the same for anomalies of one kind with the same evidence. A sweep groups by it.
+	Name  string              `json:"name"`
+	Kind  checker.AnomalyKind `json:"kind"`
+	Title string              `json:"title"` // of the kind
+	Check string              `json:"check"`
+	Exit  int                 `json:"exit"`
+	// Message is the first line of the check's text on the first occurrence.
+	Message string `json:"message"`
+	// At is when it became evident, and Event in which event. Either is 0 if it is not known.
+	At    int64  `json:"at_ns,omitempty"`
+	Event uint64 `json:"event,omitempty"`
+	// LastCorrect is that of checker.Verdict.
+	LastCorrect int64 `json:"last_correct_ns,omitempty"`
+	// Ops are the operations that prove it.
+	Ops []int `json:"ops,omitempty"`
+	// Detail is the index of its text among the details of its check's verdict.
+	Detail int `json:"detail,omitempty"`
+	// Consequences are the anomalies that this one can explain. They have none of their own.
+	Consequences []Finding `json:"consequences,omitempty"`
+}
+
+const (
+	// maxMessageRunes limits Finding.Message, which a sweep stores for every block.
+	maxMessageRunes = 300
+	// sameIncident is the time within which two messages about one promise count as one incident.
+	sameIncident = time.Second
+)
+
+// anomalies returns the anomalies of all violations, in the order of the checks.
+func (r *Result) anomalies() (all []Finding) {
+	checked := r.CheckerVerdicts()
+	for i := range r.Verdicts {
+		if v := &r.Verdicts[i]; v.Verdict == WordViolation {
+			all = append(all, anomaliesOf(v, guarantee.AnomaliesOf(&checked[i]))...)
+		}
+	}
+	return all
+}
+
+// anomaliesOf returns the anomalies of one violation. kinds are those that its check has reported.
+func anomaliesOf(v *Verdict, kinds []checker.Anomaly) []Finding {
+	first := Finding{Kind: kinds[0].Kind, Check: v.Check, Exit: v.Exit(), LastCorrect: v.LastCorrect, Ops: v.Ops}
+	if !v.Unlocated {
+		first.At, first.Event = v.At, v.Event
+	}
+	for _, a := range kinds {
+		if a.At > 0 && (first.At == 0 || a.At < first.At) {
+			first.At = a.At
+		}
+	}
+	quoted := slices.IndexFunc(v.Details, func(detail string) bool { return isQuotedBy(v.Summary, detail) })
+	if quoted < 0 {
+		first.describe(v.Summary, v.Evidence)
+		return []Finding{first}
+	}
+	// A summary that quotes a detail is only the first of a list of problems.
+	first.describe(v.Details[quoted], v.Evidence)
+	first.Message = shortLine(v.Summary)
+	all := []Finding{first}
+	for i := quoted + 1; i < len(v.Details); i++ {
+		place, _ := pattern.CutPlace(v.Details[i])
+		if place.At == 0 && first.scope() != guarantee.Process { // without a time, it may be a note on the first
+			continue
+		}
+		f := Finding{Kind: first.Kind, Check: v.Check, Exit: first.Exit, At: int64(place.At), Detail: i}
+		f.Event, _ = strconv.ParseUint(place.Event, 10, 64)
+		if j := slices.IndexFunc(kinds, func(a checker.Anomaly) bool { return a.At == f.At && a.At > 0 }); j >= 0 {
+			f.Kind = kinds[j].Kind
+		}
+		f.describe(v.Details[i], v.Evidence)
+		all = append(all, f)
+	}
+	return all
+}
+
+func isQuotedBy(summary, detail string) bool {
+	line, _, _ := strings.Cut(detail, "\n")
+	line = strings.TrimSuffix(line, ".")
+	return line != "" && strings.Contains(summary, line)
+}
+
+// describe sets the title, the message and the name from the check's text on the anomaly.
+func (f *Finding) describe(text, evidence string) {
+	anomaly := guarantee.Describe(f.Kind, f.Check)
+	f.Title, f.Message = anomaly.Title, shortLine(text)
+	f.Name = f.Title
+	hasOneMessage := anomaly.IsOfHistory() || f.LastCorrect > 0 // samples only differ
+	if words := pattern.OfMessage(text); words != "" && !hasOneMessage {
+		f.Name += ": " + words
+	}
+	// Many panics have one message, such as that of a nil pointer. The first frame follows it.
+	if lines := strings.SplitN(text, "\n", 3); f.Check == "panics" && len(lines) > 1 {
+		function, _, _ := strings.Cut(strings.TrimSpace(lines[1]), " ")
+		f.Name += ", in " + function[strings.LastIndexByte(function, '/')+1:]
+	}
+	if evidence != "" {
+		f.Name += ", " + evidence
+	}
+}
+
+func shortLine(text string) string {
+	line, _, _ := strings.Cut(text, "\n")
+	if runes := []rune(line); len(runes) > maxMessageRunes {
+		return string(runes[:maxMessageRunes]) + "…"
+	}
+	return line
+}
+
+func (f *Finding) scope() guarantee.Scope { return guarantee.Describe(f.Kind, f.Check).Scope() }
+
+// evident returns when the anomaly showed. One without a time was found at the end of the run.
+func (f *Finding) evident() int64 { return cmp.Or(f.At, math.MaxInt64) }
+
+// began returns the earliest time at which the anomaly can have existed.
+func (f *Finding) began() int64 { return cmp.Or(f.LastCorrect, f.evident()) }
+
+// fold orders anomalies by when they began, and makes each a consequence of the first that explains it.
+// It drops repetitions, and orders the findings by their first evidence. The argument must be in the order of the checks.
+func fold(anomalies []Finding) (findings []Finding) {
+	anomalies = mergeHistoryChecks(anomalies)
+	slices.SortStableFunc(anomalies, func(a, b Finding) int { return cmp.Compare(a.began(), b.began()) })
+	var distinct []Finding
+	for _, a := range anomalies {
+		if !slices.ContainsFunc(distinct, func(d Finding) bool { return d.Name == a.Name && d.Exit == a.Exit }) {
+			distinct = append(distinct, a)
+		}
+	}
+	// An outage is dated from the first request that waits, which can be older than its cause. So
+	// violations of safety get their places first.
+	for _, exit := range []int{ExitSafety, ExitLiveness} {
+		for _, a := range distinct {
+			if a.Exit == exit {
+				findings = attach(findings, a)
+			}
+		}
+	}
+	slices.SortStableFunc(findings, func(a, b Finding) int { return cmp.Compare(a.Earliest().evident(), b.Earliest().evident()) })
+	return findings
+}
+
+// attach adds an anomaly to the consequences of the first finding that explains it, or else to the findings.
+func attach(findings []Finding, a Finding) []Finding {
+	i := slices.IndexFunc(findings, func(f Finding) bool { return f.explains(&a) })
+	if i < 0 {
+		return append(findings, a)
+	}
+	others := a.Consequences
+	a.Consequences = nil
+	findings[i].Consequences = slices.Concat(findings[i].Consequences, []Finding{a}, others)
+	return findings
+}
+
+// mergeHistoryChecks makes the anomalies of the history consequences of the first of them. Several checks
+// see the same wrong operations, and which of them is a moment earlier varies between runs with one cause.
+func mergeHistoryChecks(anomalies []Finding) (merged []Finding) {
+	first := -1
+	for _, a := range anomalies {
+		switch {
+		case !guarantee.Describe(a.Kind, a.Check).IsOfHistory():
+			merged = append(merged, a)
+		case first < 0:
+			first = len(merged)
+			merged = append(merged, a)
+		case a.Name != merged[first].Name:
+			merged[first].Consequences = append(merged[first].Consequences, a)
+		}
+	}
+	return merged
+}
+
+// explains reports whether another anomaly is probably a consequence of f, or f seen by another check.
+// Among violations of safety, the other one must not have begun before f.
+func (f *Finding) explains(other *Finding) bool {
+	cause, effect := f.scope(), other.scope()
+	if f.Event > 0 && f.Event == other.Event {
+		return true
+	}
+	if other.Exit == ExitLiveness && effect == guarantee.Progress {
+		canStall := f.Exit == ExitLiveness || cause != guarantee.Data && cause != guarantee.Feature
+		return canStall && f.began()-int64(sameIncident) <= other.evident()
+	}
+	if effect == guarantee.Process || f.began() > other.evident() {
+		return false // an exit has a message of its own, which must not be hidden
+	}
+	isNear := other.evident()-f.evident() <= int64(sameIncident)
+	switch cause {
+	case guarantee.Replicas:
+		return true
+	case guarantee.Internal:
+		return other.Check != f.Check || isNear || sharePlace(f.Message, other.Message)
+	case guarantee.Data:
+		return effect == guarantee.Data && other.Check != f.Check
+	}
+	return other.Kind == f.Kind && (other.At == f.At || isNear && other.Check != f.Check)
+}
+
+// sharePlace reports whether two messages begin with the same range or node.
+func sharePlace(a, b string) bool {
+	first, second := pattern.Names(a), pattern.Names(b)
+	return len(first) > 0 && len(second) > 0 && first[0] == second[0]
+}
+
+// Anomalies returns the findings, each followed by its consequences.
+func (r *Result) Anomalies() (all []Finding) {
+	for _, f := range r.Findings {
+		all = append(append(all, f), f.Consequences...)
+	}
+	return all
+}
+
+// Earliest returns the finding itself or that consequence which became evident first.
+func (f *Finding) Earliest() *Finding {
+	first := f
+	for i := range f.Consequences {
+		// The time of an outage is the start of a wait, at which nothing need be wrong yet.
+		if c := &f.Consequences[i]; c.Exit == f.Exit && c.evident() < first.evident() {
+			first = c
+		}
+	}
+	return first
+}
+
+// IsLike reports whether another anomaly is of the same kind, and has the same message apart from
+// numbers and names. Unlike the names of findings, it ignores the faults that came before.
+func (f *Finding) IsLike(other *Finding) bool {
+	if f.Kind != other.Kind || f.Exit != other.Exit {
+		return false
+	}
+	return guarantee.Describe(f.Kind, f.Check).IsOfHistory() || f.Check == other.Check && pattern.OfMessage(f.Message) == pattern.OfMessage(other.Message)
+}

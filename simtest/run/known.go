@@ -1,0 +1,78 @@
+package run
+
+import (
+	"slices"
+	"strings"
+)
+
+// Known lists the findings that a user knows of, from the key known of a scenario and from -known. Each
+// line is a part of a finding's name, in upper or lower case. It is a string, so that a Request is comparable.
+type Known string
+
+// With returns the list with further entries.
+func (k Known) With(entries ...string) Known {
+	all := k.Entries()
+	for _, entry := range entries {
+		if !slices.Contains(all, entry) {
+			all = append(all, entry)
+		}
+	}
+	return Known(strings.Join(all, "\n"))
+}
+
+// Entries returns the lines of the list.
+func (k Known) Entries() []string {
+	return strings.FieldsFunc(string(k), func(r rune) bool { return r == '\n' })
+}
+
+// Has reports whether an entry matches the name of a finding.
+func (k Known) Has(name string) bool {
+	return slices.ContainsFunc(k.Entries(), func(entry string) bool { return strings.Contains(strings.ToLower(name), strings.ToLower(entry)) })
+}
+
+// Flags returns the list as arguments of a command line, each with a leading space.
+func (k Known) Flags() (flags string) {
+	for _, entry := range k.Entries() {
+		flags += " -known " + Quote(entry)
+	}
+	return flags
+}
+
+// FirstNew returns the finding of a run that is worth debugging: the earliest of the gravest that are
+// not known. If all are known, it chooses among those. It returns nil if the run has none.
+func (k Known) FirstNew(r *Result) *Finding {
+	for _, mayBeKnown := range []bool{false, true} {
+		for _, exit := range []int{ExitSafety, ExitLiveness} {
+			i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Exit == exit && (mayBeKnown || !k.Has(f.Name)) })
+			if i >= 0 {
+				return &r.Findings[i]
+			}
+		}
+	}
+	return nil
+}
+
+// Exit returns the exit code that a run would have without its known findings.
+func (k Known) Exit(r *Result) int {
+	exit := r.ExitWithoutFindings()
+	for _, f := range r.Findings {
+		if !k.Has(f.Name) {
+			exit = Gravest(exit, f.Exit)
+		}
+	}
+	return exit
+}
+
+// ExitWithoutFindings returns the exit code that the run would have if none of its checks were violated.
+func (r *Result) ExitWithoutFindings() int {
+	if !r.Violated() || len(r.Findings) == 0 {
+		return r.Exit
+	}
+	exit := ExitOK
+	for _, v := range r.Verdicts {
+		if v.Verdict != WordViolation {
+			exit = Gravest(exit, v.Exit())
+		}
+	}
+	return exit
+}
