@@ -15,6 +15,7 @@ import (
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
+	"simulacrum/simtest/internal/replicas"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 	"simulacrum/simtest/world"
@@ -266,6 +267,11 @@ func (d *deployment) Judge(o *harness.Outcome) []checker.Verdict {
 	if d.operator != nil {
 		verdicts = append(verdicts, d.operator.verdicts()...)
 	}
+	for i := range verdicts {
+		if v := &verdicts[i]; v.Check == replicas.Check && v.Valid == checker.Violation {
+			v.Evidence = divergenceEvidence(o, v)
+		}
+	}
 	if d.monitor == nil {
 		return verdicts
 	}
@@ -275,7 +281,7 @@ func (d *deployment) Judge(o *harness.Outcome) []checker.Verdict {
 	d.doubtLiveness(o, verdicts)
 	for i := range verdicts {
 		if v := &verdicts[i]; v.Valid == checker.Violation && slices.Contains(o.Setup.LivenessChecks, v.Check) {
-			v.Details = append(v.Details, "what the goroutines wait for at the end of the run:\n"+d.monitor.Stacks())
+			d.describeStall(o, v)
 		}
 	}
 	return o.DoubtViolations(append(verdicts, d.monitor.Verdicts()...))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
@@ -22,6 +23,8 @@ type replicaCheck struct {
 	operator *operatorProcess
 	ledger   *replicas.Ledger
 	latest   map[string]poll // by node; looked up only
+	// denseFrom is when denser samples begin, in a repetition that looks for the first difference; else nil.
+	denseFrom *sim.Time
 
 	lag      error  // why the replicas did not catch up
 	lagEvent uint64 // when that was decided
@@ -54,16 +57,24 @@ func newReplicaCheck(p *operatorProcess) *replicaCheck {
 // startPolling starts a task for each node, so that a node that hangs does not delay the others. They
 // ask at the same instants, at which the replicas are most likely to have equal positions.
 func (r *replicaCheck) startPolling() {
-	c, every := r.operator.client, cmp.Or(r.Every, DefaultPollInterval)
+	c := r.operator.client
 	for _, node := range r.operator.run.Topology.All() {
 		c.Go("replica", func(t env.Task) {
-			for t.Sleep(every-c.Mono()%every) == nil && c.purpose != history.ForFinalCheck {
+			for t.Sleep(r.untilNextPoll()) == nil && c.purpose != history.ForFinalCheck {
 				if slices.Contains(r.operator.members(), node.Name) {
 					r.sample(t, node.Name)
 				}
 			}
 		})
 	}
+}
+
+func (r *replicaCheck) untilNextPoll() time.Duration {
+	every := cmp.Or(r.Every, DefaultPollInterval)
+	if r.denseFrom != nil && r.sim().Now() >= *r.denseFrom {
+		every = min(every, max(every/denseFactor, minDenseInterval))
+	}
+	return every - r.operator.client.Mono()%every
 }
 
 func (r *replicaCheck) sim() *sim.Sim { return r.operator.run.Sim }

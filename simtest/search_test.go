@@ -115,7 +115,8 @@ func TestSearchStoresFailuresThatReplayAlone(t *testing.T) {
 		if out, exit := runCommand(all, "-scenario", file, "-out", dir); exit != r.Exit || !strings.Contains(out, r.Trace) {
 			t.Errorf("seed %d has trace %s and exit code %d, but its scenario gives:\n%s", r.Seed, r.Trace, r.Exit, out)
 		}
-		if command := fmt.Sprintf("-scenario %s -seed %d", file, r.Lineage.Seed); !strings.Contains(text, command) {
+		isExample := strings.Contains(text, fmt.Sprintf("counter, seed %d:", r.Seed))
+		if command := fmt.Sprintf("-scenario %s -seed %d", file, r.Lineage.Seed); isExample && !strings.Contains(text, command) {
 			t.Errorf("the sweep does not print %s:\n%s", command, text)
 		}
 		replayed++

@@ -63,7 +63,8 @@ func commandHelp(t *testing.T) string {
 		help = strings.ReplaceAll(help, "\t", "    ")
 		fmt.Fprintf(&page, "\n## %s\n\n```text by=cmd/simulate/reference_test.go\n%s\n```\n", title, strings.TrimSpace(help))
 	}
-	section("simulate", printedBy(t, "help"))
+	section("simulate help", printedBy(t, "help"))
+	section("simulate", printedBy(t, "help", "run"))
 	for _, cmd := range commands {
 		if cmd.doc != "" && cmd.name != "version" { // it has no help
 			section("simulate "+cmd.name, printedBy(t, "help", cmd.name))

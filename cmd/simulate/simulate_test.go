@@ -158,7 +158,7 @@ func newApp(t *testing.T) (*app, *fake, *bytes.Buffer, *bytes.Buffer) {
 	f := &fake{runs: map[string]int{}}
 	var out, errs bytes.Buffer
 	c := &output.Console{Out: &out, Err: &errs, Now: func() time.Time { return time.Unix(0, 0) }}
-	return &app{&cli.Runs{Console: c, Runner: f, Build: func() (string, error) { return "0123456789ab", nil }, Help: help}}, f, &out, &errs
+	return &app{&cli.Runs{Console: c, Runner: f, Build: func() (string, error) { return "0123456789ab", nil }, Help: helpOfRuns}}, f, &out, &errs
 }
 
 func TestBareCommandPointsToHelp(t *testing.T) {

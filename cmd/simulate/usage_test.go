@@ -101,12 +101,24 @@ func TestVersion(t *testing.T) {
 	}
 }
 
-// Help goes to stdout under each name by which people ask for it, and lists every
-// subcommand.
+// The help of the first day names every subcommand, and leaves the flags to the others.
+func TestFirstHelpIsShort(t *testing.T) {
+	text := printedBy(t, "help")
+	for _, c := range commands {
+		if c.doc != "" && !strings.Contains(text, " "+c.name) {
+			t.Errorf("the help does not name %s", c.name)
+		}
+	}
+	if lines := strings.Count(text, "\n"); lines > 40 || strings.Contains(text, "-shard") {
+		t.Errorf("the help has %d lines:\n%s", lines, text)
+	}
+}
+
+// The full help goes to stdout under each name by which people ask for it, and lists every subcommand.
 func TestHelp(t *testing.T) {
-	for _, name := range []string{"help", "-help", "-h", "--help"} {
+	for _, name := range []string{"help run", "-help", "-h", "--help"} {
 		a, _, out, errs := newApp(t)
-		if code := a.run([]string{name}); code != run.ExitOK || errs.Len() > 0 {
+		if code := a.run(strings.Fields(name)); code != run.ExitOK || errs.Len() > 0 {
 			t.Errorf("%s: exit code %d, stderr %q", name, code, errs)
 		}
 		for _, c := range commands {

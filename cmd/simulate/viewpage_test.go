@@ -10,7 +10,7 @@ import (
 	"simulacrum/internal/tools/browser"
 )
 
-// testViewInBrowser drags to the violation of a run, follows its causes, and forks it without the fault.
+// testViewInBrowser opens a run at its violation, drags back to it, follows its causes, and forks it without the fault.
 func testViewInBrowser(t *testing.T) {
 	for _, c := range []struct{ folder, command, tab, state, remover string }{
 		{"jobs-1", jobsCommand(t), "Raft", "leader term", `$("plan").lastChild.querySelector("button")`},
@@ -23,7 +23,8 @@ func testViewInBrowser(t *testing.T) {
 			p := viewPage{browser.Start(t), t}
 			checkConsole := browser.WatchConsole(p.ctx, t)
 			p.do(chromedp.Navigate(v.url))
-			p.await(`$("verdict").innerText.includes("safety violation") && $("events").children.length > 0`)
+			p.await(`$("verdict").innerText.includes("safety violation")`)
+			p.await(`moment?.event == run.violations[0].event && $("chain").children.length > 0`)
 
 			p.click(`$("play")`)
 			p.await(fmt.Sprintf(`moment.event > %d`, browser.Eval[int](p.ctx, t, `moment.event`)))

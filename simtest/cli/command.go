@@ -100,12 +100,11 @@ func (s *Runs) single(o *flags.Options) (int, error) {
 			return 0, err
 		}
 	}
-	q := o.Request
-	q.Scenario, q.Seed, q.Sample = o.Scenarios[0], o.First, true
-	q.Out = run.Folder(s.Runner, q)
+	q := o.OneRun(s.Runner)
 	if err := run.CheckFolder(q.Out); err != nil {
 		return 0, err
 	}
+	q.Sample = true
 	if o.Verbose {
 		q.Log, q.Record = s.Console.Err, &run.Window{} // the whole trace
 	} else if q.Why > 0 {

@@ -10,7 +10,6 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
-	"simulacrum/simtest/shrink"
 )
 
 // anomaly is where a failing trial's violation became visible.
@@ -30,37 +29,35 @@ type anomaly struct {
 	contradicts uint64
 }
 
-// anomalyOf returns the earliest violation of a failing trial among the checks that failed in the
-// original run.
+// anomalyOf returns the anomaly of a failing trial that is being explained.
 func (e *explainer) anomalyOf(t trial) anomaly {
 	o := t.outcome
-	earliest := anomaly{event: o.Events, at: o.End}
-	for i := range o.Verdicts {
-		v := &o.Verdicts[i]
-		if v.Valid != checker.Violation || !slices.Contains(shrink.FailedChecks(e.original), v.Check) {
-			continue
-		}
-		event := cmp.Or(v.Event, o.EventOf(v))
-		if earliest.check == "" {
-			earliest.check, earliest.place = v.Check, placesOf(v)[0]
-		}
-		if !o.Cut && event == o.Events {
-			event = 0 // a check of the final state does not know when it became wrong
-		}
-		if event == 0 || earliest.located && event >= earliest.event {
-			continue
-		}
-		earliest = anomaly{check: v.Check, event: event, at: t.log.timeOf(event), place: placesOf(v)[0], located: true, exact: v.Event > 0}
-		if cited := harness.CitedEvent(v); cited < event {
-			earliest.contradicts = cited
-		}
-		for _, id := range harness.ExampleOps(v) {
-			if id >= 0 && id < len(o.History.Ops) {
-				earliest.ops = append(earliest.ops, o.History.Ops[id])
-			}
+	a := anomaly{event: o.Events, at: o.End}
+	f := e.goal.Match(t.result)
+	i := slices.IndexFunc(o.Verdicts, func(v checker.Verdict) bool { return f != nil && v.Valid == checker.Violation && v.Check == f.Check })
+	if i < 0 {
+		return a
+	}
+	v := &o.Verdicts[i]
+	places := placesOf(v)
+	a.check, a.place = v.Check, places[min(f.Detail, len(places)-1)]
+	event := cmp.Or(v.Event, o.EventOf(v))
+	if f.Detail > 0 { // the verdict's own event is that of another message
+		event = cmp.Or(f.Event, t.log.lastEventBy(sim.Time(f.At)))
+	}
+	if event == 0 || !o.Cut && event == o.Events {
+		return a // a check of the final state does not know when it became wrong
+	}
+	a.event, a.at, a.located, a.exact = event, t.log.timeOf(event), true, v.Event > 0
+	if cited := harness.CitedEvent(v); cited < event && f.Detail == 0 {
+		a.contradicts = cited
+	}
+	for _, id := range f.Ops {
+		if id >= 0 && id < len(o.History.Ops) {
+			a.ops = append(a.ops, o.History.Ops[id])
 		}
 	}
-	return earliest
+	return a
 }
 
 // placeName matches the names of ranges, nodes and clients.

@@ -15,7 +15,7 @@ func (e *explainer) diagnose(t trial) harness.Diagnosis {
 	}
 	e.progress.begin("reproducing the violation outside the run")
 	deadline := e.deadline(diagnosePercent)
-	return system.Diagnose(t.outcome, e.request.Out, func() bool {
+	return system.Diagnose(t.outcome, e.scriptFolder(), func() bool {
 		e.progress.countRun()
 		return e.hasTime(deadline)
 	})

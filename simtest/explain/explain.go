@@ -23,6 +23,8 @@ const (
 	shrinkPercent, faultsPercent = 30, 50
 	// reportRuns is about how many repetitions of the reduced run its report costs.
 	reportRuns = 4
+	// explainedSuffix is added to the name of a run's folder for that of its reduced form.
+	explainedSuffix = "-explained"
 )
 
 // explainer holds what all steps share.
@@ -31,7 +33,8 @@ type explainer struct {
 	system      harness.System
 	source      *harness.Setup // of the whole run, which knows where its files came from
 	request     run.Request
-	original    *run.Result // of the request
+	isStored    bool        // the request's folder is that of a stored run, which must stay as it is
+	goal        shrink.Goal // the finding to explain
 	jobs        int
 	console     *output.Console
 	progress    *progress
@@ -45,16 +48,14 @@ func Run(c *output.Console, runner run.Runner, o *flags.Options) (int, error) {
 	if !ok {
 		return 0, &run.UsageError{What: "-explain needs a runner that implements harness.Preparer", Remedy: "use -shrink"}
 	}
-	q := o.Request
-	q.Scenario, q.Seed = o.Scenarios[0], o.First
-	if err := run.CheckFolder(q.Out); err != nil {
+	q := o.OneRun(runner)
+	if err := run.CheckFolder(o.Out); err != nil {
 		return 0, err
 	}
-	q.Out = run.Folder(runner, q)
 	interrupted, stop := output.Interrupted()
 	defer stop()
 	e := &explainer{
-		preparer: preparer, request: q, jobs: o.Jobs, console: c, interrupted: interrupted,
+		preparer: preparer, request: q, jobs: o.Jobs, console: c, interrupted: interrupted, isStored: o.Stored != "",
 		progress: &progress{console: c, start: c.Now(), budget: cmp.Or(o.Budget, defaultBudget)},
 	}
 	q, result, err := e.explain()
@@ -79,13 +80,18 @@ func (e *explainer) explain() (q run.Request, result *run.Result, err error) {
 	if err != nil || whole.outcome == nil {
 		return q, whole.result, err
 	}
-	if e.original = whole.result; e.original.Exit != run.ExitSafety && e.original.Exit != run.ExitLiveness {
+	if !whole.result.Violated() {
+		if e.isStored {
+			return q, whole.result, nil
+		}
 		return e.conclude(q, whole, e.console.Now().Sub(e.progress.start))
 	}
+	e.goal = shrink.GoalOf(whole.result, whole.outcome.Setup.Known(q))
 
 	firstWall, diagnosis := e.console.Now().Sub(e.progress.start), e.diagnose(whole)
 	if diagnosis.Script != nil {
 		whole.outcome.Explanation = &report.Explanation{Blocks: diagnosis.Blocks, Script: diagnosis.Script}
+		q.Out = e.scriptFolder()
 		return e.conclude(q, whole, firstWall)
 	}
 
@@ -132,6 +138,14 @@ func (e *explainer) explain() (q run.Request, result *run.Result, err error) {
 	return e.conclude(q, subject, wall)
 }
 
+// scriptFolder returns the folder for the report of a violation that a script reproduces without the run.
+func (e *explainer) scriptFolder() string {
+	if e.isStored {
+		return e.request.Out + explainedSuffix
+	}
+	return e.request.Out
+}
+
 // deadline returns the time at which a percentage of the budget is used up.
 func (e *explainer) deadline(percent time.Duration) time.Time {
 	return e.progress.start.Add(e.progress.budget / 100 * percent)
@@ -151,8 +165,10 @@ func (e *explainer) hasTime(deadline time.Time) bool {
 // that the explanation's event numbers are those of the command that it prints. It then adds the origin.
 func (e *explainer) runReduced(s *spec.Scenario) (run.Request, trial, error) {
 	from := e.request
-	out := from.Out + "-explained"
-	q := run.Request{Scenario: out + ".toml", Seed: s.Seed, Out: out, Into: from.Into, Program: from.Program, Reference: from.Reference}
+	out := from.Out + explainedSuffix
+	q := run.Request{Scenario: out + ".toml", Seed: s.Seed, Out: out, Into: from.Into, Program: from.Program, Reference: from.Reference, Known: from.Known}
+	s = s.Clone()
+	s.WaiveCutFaults() // the shrinker has shortened the window, and not the user
 	if err := writeScenario(q.Scenario, s); err != nil {
 		return q, trial{}, err
 	}
@@ -162,7 +178,6 @@ func (e *explainer) runReduced(s *spec.Scenario) (run.Request, trial, error) {
 	}
 	t.outcome.Setup.Scripts = e.source.Scripts
 	t.outcome.Setup.Original = e.source.Original
-	s = s.Clone()
 	s.Origin = t.outcome.Origin(q, t.result)
 	return q, t, writeScenario(q.Scenario, s)
 }

@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/checker/report"
+	"simulacrum/internal/guarantee"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/internal/decisive"
@@ -20,6 +22,9 @@ const (
 	minFutureSlack = 250 * time.Millisecond
 	maxFutureSlack = 3 * time.Second
 )
+
+// A bug is frequent if more than one in frequentOneIn of the futures from the first event have it.
+const frequentOneIn = 4
 
 // minTimer is the least delay between an event and its cause that counts as a timer, and not as
 // the time that a disk or a processor takes.
@@ -36,6 +41,8 @@ type forker struct {
 	origin  uint64
 	horizon sim.Time // at which futures stop; 0: they run to their end
 	forks   uint64   // started so far; each has its own seed
+	// byInstance is set if futures fail only by the violation of the reduced run, and not by any of its kind.
+	byInstance bool
 	// machines run the code under test; nil: all do.
 	machines []string
 	// witnesses are the machines of the two events that contradict each other, if the check names them.
@@ -45,7 +52,7 @@ type forker struct {
 func (e *explainer) newForker(q run.Request, subject trial) *forker {
 	f := &forker{explainer: e, request: q, subject: subject, anomaly: e.anomalyOf(subject)}
 	f.origin = originOf(subject, f.anomaly)
-	if f.anomaly.located && e.original.Exit == run.ExitSafety {
+	if f.anomaly.located && e.goal.Exit() == run.ExitSafety {
 		// A check on a prefix may need to see the end of operations that were in flight.
 		for _, slack := range []time.Duration{min(max(f.anomaly.span(), minFutureSlack), maxFutureSlack), 3 * maxFutureSlack} {
 			horizon := f.anomaly.at.Add(slack)
@@ -83,30 +90,79 @@ func (f *forker) futuresPerPoint() int {
 func (f *forker) measure(event uint64, deadline time.Time) report.CurvePoint {
 	n, firstSeed := f.futuresPerPoint(), f.forks+1
 	f.forks += uint64(n)
-	futures, same := make([]trial, n), make([]bool, n)
+	futures := make([]future, n)
 	runFuture := func(i int) {
 		t, err := f.runRequest(f.request, harness.Options{Until: f.horizon, ForkAt: event, ForkSeed: firstSeed + uint64(i)})
-		if err == nil {
-			futures[i], same[i] = t, f.failsAlike(t) && f.hasSameViolation(t)
+		if err == nil && t.outcome != nil {
+			futures[i] = f.classify(t)
 		}
 	}
 	// If the first half all have the violation, the others would not change the search.
 	f.inParallel(n/2, deadline, runFuture)
-	if slices.Contains(same[:n/2], false) {
+	if slices.ContainsFunc(futures[:n/2], func(each future) bool { return !f.fails(each) }) {
 		f.inParallel(n-n/2, deadline, func(i int) { runFuture(n/2 + i) })
 	}
-	p := report.CurvePoint{At: int64(f.subject.log.timeOf(event)), Event: event}
-	for i, t := range futures {
-		if t.outcome == nil {
+	p := f.count(futures)
+	// A frequent bug recurs in the futures of every moment, which would make the curve flat.
+	if event == 1 && p.Failed*frequentOneIn > p.Total {
+		f.byInstance = true
+		p = f.count(futures)
+	}
+	p.At, p.Event = int64(f.subject.log.timeOf(event)), event
+	return p
+}
+
+// future is how one fork has ended.
+type future struct {
+	ran, violated bool
+	// sameKind is set if it has an anomaly of the reduced run's kind, and sameInstance if that is the same one.
+	sameKind, sameInstance bool
+}
+
+func (f *forker) classify(t trial) future {
+	sameKind := f.hasSameKind(t.result)
+	return future{ran: true, violated: t.result.Violated(), sameKind: sameKind, sameInstance: sameKind && f.hasSameViolation(t)}
+}
+
+func (f *forker) fails(each future) bool {
+	return each.sameInstance || each.sameKind && !f.byInstance
+}
+
+func (f *forker) count(futures []future) (p report.CurvePoint) {
+	for _, each := range futures {
+		if !each.ran {
 			continue
 		}
-		if p.Total++; same[i] {
+		p.Total++
+		if f.fails(each) {
 			p.Failed++
-		} else if f.failsAlike(t) {
+		} else if each.sameKind || each.violated && !f.byInstance {
 			p.Other++
 		}
 	}
 	return p
+}
+
+// hasSameKind reports whether a future has the kind of anomaly that is being explained. One wrong write
+// shows as several kinds of anomalies in a history, and later operations decide which comes first. So
+// any kind that the check has found in the reduced run counts.
+func (f *forker) hasSameKind(future *run.Result) bool {
+	goal := f.goal.Finding
+	if slices.ContainsFunc(future.Anomalies(), func(a run.Finding) bool { return goal.IsLike(&a) }) {
+		return true
+	}
+	kindsIn := func(r *run.Result) (kinds []checker.AnomalyKind) {
+		for _, v := range r.Verdicts {
+			for _, a := range v.Anomalies {
+				if v.Check == goal.Check && v.Verdict == run.WordViolation && guarantee.Describe(a.Kind, v.Check).IsOfHistory() {
+					kinds = append(kinds, a.Kind)
+				}
+			}
+		}
+		return kinds
+	}
+	wanted := kindsIn(f.subject.result)
+	return slices.ContainsFunc(kindsIn(future), func(kind checker.AnomalyKind) bool { return slices.Contains(wanted, kind) })
 }
 
 // hasSameViolation reports whether a failing future has the reduced run's violation, and not
@@ -148,8 +204,7 @@ func (f *forker) explain(x *report.Explanation, deadline time.Time) (err error) 
 		text = append(text, fmt.Sprintf("Every future fails once that read is called, so the state was probably wrong before. The window starts when its keys were last read or first written, and is %s.",
 			f.describeWindow(w)))
 	case found:
-		text = append(text, fmt.Sprintf("The decisive window is %s. At its start, %d of %d futures have this violation; at its end, it is certain.",
-			f.describeWindow(w), first.Failed, first.Total))
+		text = append(text, f.describeCounts(search, w))
 	case search.Predetermined():
 		text = append(text, fmt.Sprintf("No random choice is decisive: %d of %d futures have this violation even when forked at the first event.", first.Failed, first.Total))
 	default:
@@ -163,7 +218,7 @@ func (f *forker) explain(x *report.Explanation, deadline time.Time) (err error) 
 		found = true
 		text = append(text, fmt.Sprintf("The window therefore starts with %s, and is %s. The faulty code may have run earlier.", trigger, f.describeWindow(w)))
 	}
-	if !found && !f.anomaly.located && x.Curve != nil && f.original.Exit == run.ExitSafety {
+	if !found && !f.anomaly.located && x.Curve != nil && f.goal.Exit() == run.ExitSafety {
 		if stop, ok := f.bisectStop(deadline); ok {
 			w, found = stop.window(f.subject.log), true
 			text = append(text, fmt.Sprintf("The check sees only the final state. It passes if the clients stop at %s, and fails by %s if they stop at %s. The window is %s.",
@@ -177,6 +232,27 @@ func (f *forker) explain(x *report.Explanation, deadline time.Time) (err error) 
 		c.Events, c.MoreEvents, err = f.decisiveEvents(w)
 	}
 	return err
+}
+
+// describeCounts describes a window, and claims no more than the futures show.
+func (f *forker) describeCounts(search *decisive.Search, w decisive.Window) string {
+	curve := search.Curve()
+	if !slices.ContainsFunc(curve, func(p report.CurvePoint) bool { return p.Failed > 0 }) {
+		return fmt.Sprintf("No future has this violation, so the forks show no decisive moment. The last fork without it starts a window of %s.",
+			strings.TrimPrefix(f.describeWindow(w), "the "))
+	}
+	first := search.Points[max(w.From, 1)]
+	text := fmt.Sprintf("The decisive window is %s. At its start, %d of %d futures have this violation", f.describeWindow(w), first.Failed, first.Total)
+	certain := len(curve)
+	for certain > 0 && curve[certain-1].Failed == curve[certain-1].Total {
+		certain--
+	}
+	if certain < len(curve) {
+		p := curve[certain]
+		return text + fmt.Sprintf("; from %s (event %d) on, all do.", sim.Time(p.At), p.Event)
+	}
+	last := curve[len(curve)-1]
+	return text + fmt.Sprintf("; at the last fork, event %d, %d of %d do.", last.Event, last.Failed, last.Total)
 }
 
 func (f *forker) describeWindow(w decisive.Window) string {
@@ -218,10 +294,10 @@ func (t trial) sinceLastTimer(end uint64) (decisive.Window, error) {
 
 func (f *forker) curveNote(complete bool) string {
 	note := "A future repeats the reduced run up to an event, and continues with other random choices."
-	note += " It counts as failing if the same check fails"
-	if len(f.anomaly.ops) > 0 {
+	note += " It counts as failing if it has the same kind of anomaly"
+	if f.byInstance && len(f.anomaly.ops) > 0 {
 		note += " for one of the same operations"
-	} else if f.anomaly.place != "" {
+	} else if f.byInstance && f.anomaly.place != "" {
 		note += " at " + f.anomaly.place
 	}
 	if f.horizon > 0 {

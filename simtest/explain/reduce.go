@@ -54,7 +54,7 @@ func (e *explainer) forShrinker(t trial) shrink.Trial {
 		return shrink.Trial{}
 	}
 	converted := shrink.Trial{Fails: true, Faults: t.outcome.Faults}
-	if a := e.anomalyOf(t); a.located && e.original.Exit == run.ExitSafety {
+	if a := e.anomalyOf(t); a.located && e.goal.Exit() == run.ExitSafety {
 		converted.At = time.Duration(a.at)
 	}
 	return converted
@@ -63,7 +63,7 @@ func (e *explainer) forShrinker(t trial) shrink.Trial {
 // shrink reduces the scenario, starting with its regions.
 func (r *reducer) shrink() {
 	// Fewer nodes could cause a liveness violation of their own, such as replicas with no place.
-	for keep := 1; r.original.Exit == run.ExitSafety && keep < len(r.Least().Topology.Regions); keep++ {
+	for keep := 1; r.goal.Exit() == run.ExitSafety && keep < len(r.Least().Topology.Regions); keep++ {
 		if smaller := withRegions(r.Least(), keep); smaller != nil {
 			r.Try(func(s *spec.Scenario) { *s = *smaller })
 		}

@@ -8,7 +8,6 @@ import (
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
-	"simulacrum/simtest/shrink"
 	"simulacrum/simtest/spec"
 )
 
@@ -93,9 +92,9 @@ func (e *explainer) runScenario(s *spec.Scenario, horizon sim.Time, maxEvents ui
 	return t
 }
 
-// failsAlike reports whether a trial fails in the same way as the run that is being explained.
+// failsAlike reports whether a trial has the finding that is being explained.
 func (e *explainer) failsAlike(t trial) bool {
-	return t.outcome != nil && shrink.Alike(e.original, t.result)
+	return t.outcome != nil && e.goal.IsMet(t.result)
 }
 
 // inParallel calls fn for 0 to n-1 on the explainer's jobs. It starts no call after the deadline.

@@ -9,6 +9,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/checker/report"
 	"simulacrum/sim"
+	"simulacrum/simtest/internal/timeline"
 	"simulacrum/simtest/run"
 )
 
@@ -22,9 +23,9 @@ const (
 	worldMachine = "world"
 )
 
-// addCauses adds the space-time diagram and the events of the violations' examples to the page, and
+// addCauses adds the timeline, the space-time diagram and the events of the violations' examples to the page, and
 // the commands that show more to the result. A failing run that diverges when it is repeated has
-// neither and is marked as not deterministic; its violations are still reported.
+// none of these and is marked as not deterministic; its violations are still reported.
 func (o *Outcome) addCauses(page *report.Report, q run.Request, out *run.Result) {
 	if checker.Worst(o.Verdicts...) != checker.Violation {
 		if q.Sample {
@@ -33,7 +34,7 @@ func (o *Outcome) addCauses(page *report.Report, q run.Request, out *run.Result)
 		return
 	}
 	if q.Brief {
-		page.Warnings = append(slices.Clip(page.Warnings), "The sweep has left out the diagram of this failure. To add it, run: "+q.Again())
+		page.Warnings = append(slices.Clip(page.Warnings), "The sweep has left out the timeline and the diagram of this failure. To add them, run: "+q.Again())
 		return
 	}
 	examples := o.operationSubjects(o.exampleOps())
@@ -44,9 +45,19 @@ func (o *Outcome) addCauses(page *report.Report, q run.Request, out *run.Result)
 			all = append(all, s)
 		}
 	}
+	var listener *timeline.Recorder
+	if f := o.openingFinding(q, out); f != nil && !o.Setup.Unrepeatable && isAboutNodes(f, out) {
+		// This subject has no events of its own, so it usually shares the repetition of the others.
+		listener = o.newTimelineRecorder(f)
+		all = append(all, &subject{Lead: Lead{Op: report.NoOp}, from: listener.Event, to: listener.Event + 1, timeline: listener})
+	}
 	if err := o.record(all); err != nil {
 		out.Difference = err.Error()
 		return
+	}
+	if listener != nil {
+		out.Timeline = listener.Timeline()
+		page.Timeline = out.Timeline
 	}
 	page.Diagram, out.Leads = o.diagram(shown), nil
 	for _, s := range examples {

@@ -86,7 +86,13 @@ func (o *Outcome) EventOf(v *checker.Verdict) uint64 {
 // not nil, is called before the first event. Repeat returns an error if the trace differs from that
 // of the outcome as far as it goes.
 func (o *Outcome) Repeat(opt Options, prepare func(*Run)) (*Run, error) {
-	opt.OnLog, opt.BreakAt = nil, 0
+	opt.OnLog = nil
+	return o.repeat(opt, prepare)
+}
+
+// repeat is Repeat with the OnLog of the options.
+func (o *Outcome) repeat(opt Options, prepare func(*Run)) (*Run, error) {
+	opt.BreakAt = 0
 	r, err := Start(o.Setup, opt)
 	if err != nil {
 		return nil, err

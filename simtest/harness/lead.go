@@ -8,6 +8,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/checker/report"
 	"simulacrum/sim"
+	"simulacrum/simtest/internal/timeline"
 )
 
 // Lead is the chain of causes from the event in which an operation was called to the event in which
@@ -35,6 +36,8 @@ type subject struct {
 	from, to uint64 // the window of events, [from, to)
 	// messages were delivered in the chain of causes, or sent for the operation within the window.
 	messages []sim.Message
+	// timeline, if not nil, listens to the repetition that records the subject.
+	timeline *timeline.Recorder
 }
 
 // Leads repeats the run with recording and returns the leads of the given operations, in their
@@ -98,10 +101,22 @@ func (o *Outcome) record(subjects []*subject) error {
 func (o *Outcome) recordWindow(subjects []*subject, from, to uint64) error {
 	opt := o.Options
 	opt.Record, opt.RecordFrom, opt.RecordTo = true, from, to
-	r, err := o.Repeat(opt, func(r *Run) {
+	opt.OnLog = nil
+	var listener *timeline.Recorder
+	if i := slices.IndexFunc(subjects, func(s *subject) bool { return s.timeline != nil }); i >= 0 {
+		listener = subjects[i].timeline
+		opt.OnLog = listener.Log
+	}
+	r, err := o.repeat(opt, func(r *Run) {
 		tagOperations(r)
+		if listener != nil {
+			listener.Attach(r.Sim, func() string { return o.clientOf(r.Sim.Errand()) })
+		}
 		var end sim.Time
 		r.AfterEvent = func() bool {
+			if listener != nil {
+				listener.AfterEvent()
+			}
 			if r.Sim.Events() < to {
 				end = r.Sim.Now().Add(deliveryGrace)
 			}
@@ -112,7 +127,9 @@ func (o *Outcome) recordWindow(subjects []*subject, from, to uint64) error {
 		return err
 	}
 	for _, s := range subjects {
-		s.collect(r.Sim)
+		if s.timeline == nil {
+			s.collect(r.Sim)
+		}
 	}
 	return nil
 }

@@ -72,6 +72,7 @@ type Outcome struct {
 
 	trail      *aim.Trail // see SetTrail
 	eventTimes []sim.Time
+	eventTime  func(event uint64) sim.Time // see sim.Sim.TimeOf; nil if the caller has built the outcome
 
 	reached map[string]int64 // how often each probe and event was reached
 	ledger  *ledger
@@ -90,7 +91,7 @@ func (r *Run) Judge() *Outcome {
 		Resolved: r.Resolved, Setup: r.setup, Options: r.opt, History: r.Recorder.History(), Moments: r.moments,
 		Faults: r.Nemesis.Reports(), Findings: r.Sim.Findings(), End: r.Sim.Now(), Cut: r.Cut, StoppedAt: r.stoppedAt,
 		Events: r.Sim.Events(), Hash: r.Sim.Hash(), Checkpoints: r.Sim.Checkpoints(), Recorded: r.Sim.Recorded(), Why: r.Sim.Why,
-		ledger: newLedger(r.Scenario.Obligations()),
+		ledger: newLedger(r.Scenario.Obligations()), eventTime: r.Sim.TimeOf,
 	}
 	o.recordFaults()
 	// From here on the plan and the reports name the probes that wildcards have chosen.

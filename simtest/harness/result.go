@@ -144,6 +144,11 @@ func (o *Outcome) addVerdicts(out *run.Result) {
 			shown.Waits = v.Waits
 			shown.Details, shown.Event, shown.Unlocated = v.Details, v.Event, slices.Contains(o.unlocated, v.Check)
 		}
+		if v.Valid == checker.Violation {
+			// The trials of a shrinker are not explained, and need the same findings.
+			event := cmp.Or(v.Event, o.EventOf(&v))
+			shown.At, shown.Ops, shown.LastCorrect, shown.Evidence = o.timeOf(&v, event), ExampleOps(&v), v.LastCorrect, v.Evidence
+		}
 		out.Verdicts = append(out.Verdicts, shown)
 	}
 }

@@ -90,7 +90,7 @@ func (r Runner) Describe(q run.Request) (run.Description, error) {
 	}
 	commit := setup.guestCommit()
 	return run.Description{Commit: commit.Hash, Modified: commit.Modified, Scenario: setup.Scenario.String(), Pinned: setup.Pinned().String(), Varies: file.String() != file.AsWritten().String(),
-		Warnings: strings.Join(setup.warnings(), "\n"), UnusedKeys: strings.Join(setup.Scenario.Warnings, "\n"), GuestBuild: setup.guestBuild()}, nil
+		Warnings: strings.Join(setup.warnings(), "\n"), UnusedKeys: strings.Join(setup.Scenario.Warnings, "\n"), GuestBuild: setup.guestBuild(), Known: setup.Known(q)}, nil
 }
 
 // Run implements run.Runner.
@@ -148,6 +148,7 @@ func (r Runner) Prepare(q run.Request) (*Setup, System, error) {
 	}
 	setup.Notes = append(notes, setup.Notes...)
 	setup.origin = origin
+	setup.isEdited = q.Duration > 0 || q.Plan != ""
 	setup.Requested = requested
 	setup.Original = r.originalOf(q, requested, origin)
 	setup.Scripts = setup.scriptsFolder(q.Scenario)

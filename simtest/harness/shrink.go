@@ -22,6 +22,8 @@ func (r Runner) Shrink(q run.Request, goesOn func() bool, same func(*run.Result)
 	if err != nil {
 		return run.Shrunk{}, err
 	}
+	goal := shrink.GoalOf(Summarize(q, original), setup.Known(q))
+	first.At = max(first.At, evidentAt(goal.Finding))
 	origin := setup.StoredOrigin() // it selects a check of a recorded session
 	execute := func(s *spec.Scenario, until time.Duration) shrink.Trial {
 		candidate, err := system.Prepare(s.Clone(), q)
@@ -30,7 +32,12 @@ func (r Runner) Shrink(q run.Request, goesOn func() bool, same func(*run.Result)
 		}
 		candidate.origin = origin
 		o, t, err := executeTrial(candidate, Options{Watchdog: q.Watchdog, Until: sim.Time(until)})
-		t.Fails = err == nil && same(Summarize(q, o))
+		if err != nil {
+			return t
+		}
+		result := Summarize(q, o)
+		t.Fails = same(result)
+		t.At = max(t.At, evidentAt(goal.Match(result)))
 		return t
 	}
 	whole := original.Pin(setup.Network) // with the probes that wildcards have chosen
@@ -56,6 +63,15 @@ func (r Runner) Shrink(q run.Request, goesOn func() bool, same func(*run.Result)
 	}
 	least.Origin = o.Origin(run.Request{Reference: q.Reference}, Summarize(q, o))
 	return run.Shrunk{Text: least.String(), Story: shrink.Describe(whole, x.Least())}, nil
+}
+
+// evidentAt returns when a violation of safety became evident, or 0. It is later than the run's first
+// violation if that one is known.
+func evidentAt(f *run.Finding) time.Duration {
+	if f == nil || f.Exit != run.ExitSafety {
+		return 0
+	}
+	return time.Duration(f.At)
 }
 
 // executeTrial executes a run and finds the time of its first safety violation. The caller sets Fails.

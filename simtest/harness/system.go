@@ -69,6 +69,7 @@ type Setup struct {
 
 	conditional []string     // for run.Result.Conditions
 	origin      *spec.Origin // of the scenario's file
+	isEdited    bool         // by -duration or -plan
 	storedFile  string       // that file, if it is a stored run and this is its seed
 }
 

@@ -38,8 +38,12 @@ func (s *Setup) cutWarning(f nemesis.Fault, cut string) string {
 	return fmt.Sprintf("the fault window ends at T+%v and cuts `%s` short: %s; raise \"to\" in [faults]", s.Healed, f.Unmarked(), cut)
 }
 
-// isWritten reports whether a fault is the scenario's own. It parses the plan, so callers ask it last.
+// isWritten reports whether a user has written a fault. That excludes those of a stored run which a
+// seed has drawn or a shrinker has cut. It parses the plan, so callers ask it last.
 func (s *Setup) isWritten(f nemesis.Fault) bool {
+	if f.Drawn && s.Scenario.Faults.MarksDrawn && !s.isEdited {
+		return false
+	}
 	return slices.Contains(spec.PlanLines(s.Scenario.Plan()), f.String())
 }
 

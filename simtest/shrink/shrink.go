@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 	"time"
 
@@ -17,15 +16,14 @@ import (
 // Run makes a run, and if it fails looks for a smaller scenario that fails alike. It
 // reports the run of that, and returns its exit code.
 func Run(c *output.Console, runner run.Runner, o *flags.Options) (int, error) {
-	q := o.Request
-	q.Scenario, q.Seed, q.ShrinkJobs = o.Scenarios[0], o.First, o.Jobs
-	q.Out = run.Folder(runner, q)
-	if err := run.CheckFolder(q.Out); err != nil {
+	q := o.OneRun(runner)
+	if err := run.CheckFolder(o.Out); err != nil {
 		return 0, err
 	}
+	q.ShrinkJobs = o.Jobs
 	interrupted, stop := output.Interrupted()
 	defer stop()
-	least, err := Least(c, runner, q, Until(c, o.Budget, interrupted))
+	least, err := leastOf(c, runner, q, o.Stored != "", Until(c, o.Budget, interrupted))
 	if err != nil {
 		return 0, err
 	}
@@ -59,13 +57,24 @@ type Small struct {
 // Least executes a run and, if it fails, shrinks it while goesOn returns true. It writes the smallest
 // scenario beside the run's folder, q.Out, and executes it.
 func Least(c *output.Console, runner run.Runner, q run.Request, goesOn func() bool) (*Small, error) {
-	whole, err := run.Once(runner, q, false)
+	return leastOf(c, runner, q, false, goesOn)
+}
+
+// leastOf is Least. If isStored is set, it leaves the run's folder as it is.
+func leastOf(c *output.Console, runner run.Runner, q run.Request, isStored bool, goesOn func() bool) (*Small, error) {
+	first := q
+	if isStored {
+		first.Out = ""
+	}
+	whole, err := run.Once(runner, first, false)
 	if err != nil {
 		return nil, err
 	}
 	if whole.Exit == run.ExitOK {
 		return &Small{q, whole, true}, nil
 	}
+	description, _ := run.Describe(runner, q) // a runner need not be a Describer
+	goal := GoalOf(whole, q.Known.With(description.Known.Entries()...))
 	start, runs := c.Now(), 0
 	var mu sync.Mutex
 	least, err := runner.Shrink(q, goesOn, func(r *run.Result) bool {
@@ -75,7 +84,7 @@ func Least(c *output.Console, runner run.Runner, q run.Request, goesOn func() bo
 		if c.Live {
 			status.Draw(c.Err, "shrinking: %d runs, %v", runs, c.Now().Sub(start).Round(time.Second))
 		}
-		return Alike(whole, r)
+		return goal.IsMet(r)
 	})
 	if c.Live {
 		status.Erase(c.Err)
@@ -90,7 +99,7 @@ func Least(c *output.Console, runner run.Runner, q run.Request, goesOn func() bo
 	if err != nil {
 		return nil, &run.UsageError{What: err.Error(), Remedy: "name a folder that can be written with -out"}
 	}
-	small := run.Request{Scenario: file, Seed: q.Seed, Out: q.Out + "-shrunk", Into: q.Into, Program: q.Program}
+	small := run.Request{Scenario: file, Seed: q.Seed, Out: q.Out + "-shrunk", Into: q.Into, Program: q.Program, Known: q.Known}
 	r, err := run.Once(runner, small, false)
 	if err != nil {
 		return nil, err
@@ -104,12 +113,8 @@ func Least(c *output.Console, runner run.Runner, q run.Request, goesOn func() bo
 	return &Small{small, r, all}, nil
 }
 
-// Alike reports whether run b fails like run a: with the same exit code, and by one of the same
-// checks if any failed.
-func Alike(a, b *run.Result) bool {
-	checks := FailedChecks(a)
-	return a.Exit == b.Exit && (len(checks) == 0 || slices.ContainsFunc(FailedChecks(b), func(c string) bool { return slices.Contains(checks, c) }))
-}
+// Alike reports whether run b fails like run a: see Goal.IsMet.
+func Alike(a, b *run.Result) bool { return GoalOf(a, "").IsMet(b) }
 
 // FailedChecks returns the checks that account for a run's exit code.
 func FailedChecks(r *run.Result) (checks []string) {

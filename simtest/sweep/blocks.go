@@ -226,6 +226,7 @@ func (b *blocks) summary() *summary {
 		if again := b.again[trial{r.Scenario, r.Seed, b.trials.print(r.Scenario)}]; again != nil {
 			r = again
 			sum.Exit = run.Gravest(sum.Exit, r.Exit)
+			sum.ExitWithoutFindings = run.Gravest(sum.ExitWithoutFindings, r.ExitWithoutFindings())
 		}
 		sum.failures = append(sum.failures, r)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/simtest/internal/analysis"
 	"simulacrum/simtest/run"
+	"simulacrum/simtest/shrink"
 )
 
 const (
@@ -21,26 +22,36 @@ type finding struct {
 	analysis.Finding
 	signature string
 	group     failureGroup
-	rank      int // of its run.Class
+	rank      int  // of its run.Class
+	isTriaged bool // its runs have one
 }
 
-// findings merges the scenarios' groups, and orders them by class, gravity and frequency.
+// findings merges the scenarios' groups, and orders them by class, gravity and frequency. Known ones come last.
 func (sum *summary) findings() []*finding {
-	bySignature := map[string]*finding{}
+	type key struct {
+		signature string
+		known     bool // a finding may be known in only some scenarios
+	}
+	all := map[key]*finding{}
 	for _, t := range sum.Scenarios {
 		for signature, g := range t.Groups {
-			if bySignature[signature] == nil {
-				bySignature[signature] = &finding{signature: signature, rank: len(classes)}
+			k := key{signature, g.Known}
+			if all[k] == nil {
+				all[k] = &finding{signature: signature, rank: len(classes)}
 			}
-			bySignature[signature].add(&t, g)
+			all[k].add(&t, g)
 		}
 	}
 	for _, r := range sum.failures {
-		if f := bySignature[signatureOf(r)]; f != nil && r.Triage != nil {
-			f.rank, f.Outcome, f.Injected = rank(r), classTitle(r.Triage.Class), r.Triage.Class == run.ClassError || r.Triage.Class == run.ClassDelay
+		if r.Triage == nil {
+			continue
+		}
+		if f := all[key{signature: signatureOf(r)}]; f != nil {
+			f.rank, f.isTriaged, f.Outcome = rank(r), true, classTitle(r.Triage.Class)
+			f.Injected = r.Triage.Class == run.ClassError || r.Triage.Class == run.ClassDelay
 		}
 	}
-	return slices.SortedFunc(maps.Values(bySignature), func(a, b *finding) int {
+	return slices.SortedFunc(maps.Values(all), func(a, b *finding) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), graverFirst(a.Exit, b.Exit), cmp.Compare(b.Failed, a.Failed), cmp.Compare(a.signature, b.signature))
 	})
 }
@@ -52,6 +63,10 @@ func (f *finding) add(t *tally, g failureGroup) {
 		f.Anomaly, f.Faults, f.Example = e.Anomaly, e.Faults, e.Details
 	}
 	f.group = f.group.plus(g)
+	f.Name, f.Known = g.Name, g.Known
+	if g.Known {
+		f.rank = len(classes) + 1
+	}
 	f.Failed, f.CommonFaults = f.group.Runs, f.group.CommonFaults
 	f.Runs += t.Runs
 	f.Scenarios = append(f.Scenarios, t.Scenario)
@@ -67,11 +82,15 @@ func graverFirst(a, b int) int {
 	return 1
 }
 
-// pageExamples returns the examples that the analysis links to.
+// pageExamples returns the examples that the analysis links to, each once.
 func (s *sweeping) pageExamples(sum *summary) (examples []*run.Result) {
 	findings := sum.findings()
+	var names []analysis.Run
 	for _, f := range findings[:min(len(findings), maxReportedGroups)] {
-		examples = append(examples, sum.resultOf(f.Smallest))
+		if !slices.Contains(names, f.Smallest) {
+			names = append(names, f.Smallest)
+			examples = append(examples, sum.resultOf(f.Smallest))
+		}
 	}
 	return examples
 }
@@ -82,7 +101,7 @@ func (s *sweeping) findings(sum *summary) (all []analysis.Finding) {
 	repeatable := !live && !s.opts.Real && s.search == nil
 	shrinkable := map[string][]*run.Result{}
 	for _, r := range s.shrinkable(sum) {
-		signature := signatureOf(r)
+		signature := s.goalOf(r)
 		shrinkable[signature] = append(shrinkable[signature], r)
 	}
 	for i, f := range sum.findings() {
@@ -115,10 +134,14 @@ func (s *sweeping) addShrunk(f *finding, shrinkable []*run.Result) {
 		if small == nil {
 			f.ShrinkCommand = s.command() + " -shrink"
 		}
-		if small == nil || small.Exit != original.Exit || analysis.AnomalyOf(small) != f.Anomaly {
+		if small == nil {
 			continue
 		}
-		_, g := groupOf(small)
+		goal := shrink.GoalOf(original, s.known(original.Scenario))
+		if !goal.IsMet(small) {
+			continue
+		}
+		g := groupOf(small, goal.Match(small))
 		f.Smallest = analysis.Run{Scenario: original.Scenario, Seed: original.Seed}
 		f.Reason, f.Faults, f.Example = g.Smallest.Reason, g.Smallest.Faults, g.Smallest.Details
 		f.Shrunk, f.ShrinkCommand = true, ""
@@ -128,13 +151,27 @@ func (s *sweeping) addShrunk(f *finding, shrinkable []*run.Result) {
 	}
 }
 
-// shrinkable returns the first failure of each scenario and check. A vacuous run is none, since less
-// of it would be vacuous too.
+// goalOf returns the signature of the group whose failure a shrinker keeps in a run.
+func (s *sweeping) goalOf(r *run.Result) string {
+	if f := shrink.GoalOf(r, s.known(r.Scenario)).Finding; f != nil && r.Triage == nil {
+		return signatureOfFinding(f)
+	}
+	return signatureOf(r)
+}
+
+// shrinkable returns the first new failure of each scenario and check, and of its first findings. A
+// vacuous run is none, since less of it would be vacuous too.
 func (s *sweeping) shrinkable(sum *summary) []*run.Result {
 	all := firsts{}
-	for _, r := range sum.failures {
-		if r.Exit != run.ExitVacuous {
-			all.add(r)
+	goals := map[string]int{} // by scenario
+	for _, r := range s.newFailures(sum) {
+		if r.Exit == run.ExitVacuous {
+			continue
+		}
+		all.add(r)
+		if k := (kind{r.Scenario, s.goalOf(r)}); r.Violated() && all[k] == nil && goals[r.Scenario] < maxReportedGroups && !s.trials.blocked {
+			all[k] = r
+			goals[r.Scenario]++
 		}
 	}
 	return all.list(s.trials.scenarios)

@@ -7,14 +7,14 @@ import (
 	"simulacrum/simtest/run"
 )
 
-// tellGitHub reports the sweep to a job of GitHub Actions: an annotation for each failure that is
-// printed, and the short form of the analysis as the job's summary.
+// tellGitHub reports the sweep to a job of GitHub Actions: an annotation for the first failures that
+// are not known, and the short form of the analysis as the job's summary.
 func (s *sweeping) tellGitHub(sum *summary) {
 	g := s.console.GitHub
 	if g == nil {
 		return
 	}
-	for _, r := range shown(representatives(sum.failures)) {
+	for _, r := range shown(representatives(s.newFailures(sum))) {
 		_, why := reasons(r)
 		g.Error(s.console.Err, fmt.Sprintf("%s, seed %d: %s", r.Scenario, r.Seed, outcomeOf(r)), why+s.reproduce(r))
 	}

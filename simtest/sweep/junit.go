@@ -37,6 +37,7 @@ type (
 		Time    string    `xml:"time,attr"`
 		Failure *junitEnd `xml:"failure"`
 		Error   *junitEnd `xml:"error"`
+		Skipped *junitEnd `xml:"skipped"` // all its findings are known
 	}
 	junitEnd struct {
 		Type    string `xml:"type,attr"`
@@ -151,10 +152,13 @@ func (s *sweeping) junitCase(r *run.Result) junitCase {
 	}
 	why, text := reasons(r)
 	end := &junitEnd{Type: r.Outcome, Message: cmp.Or(why, r.Outcome), Text: text + s.explanation(r) + s.reproduce(r) + "\n"}
-	if r.Exit == run.ExitInternal {
+	switch {
+	case r.Exit == run.ExitInternal:
 		c.Error = end
-	} else {
+	case s.isNewFailure(r):
 		c.Failure = end
+	default:
+		c.Skipped = end
 	}
 	return c
 }

@@ -68,6 +68,11 @@ func (s *sweeping) document(sum *summary) *analysis.Document {
 	c.Date, c.Commentary = s.console.Now().UTC().Format(time.DateOnly), s.commentary
 	c.Notes = s.notes(sum)
 	c.Findings = s.findings(sum)
+	for _, f := range c.Findings {
+		if f.Known { // it fails no sweep, but the analysis must not begin with "ok"
+			c.Exit = run.Gravest(c.Exit, f.Exit)
+		}
+	}
 	c.Unreached = unreachedSections(s.coverageCatalog(sum), sum)
 	c.Locate = func(r analysis.Run) analysis.Location {
 		// Other runs have reports only if the sweep was not divided, so nothing links to those.
@@ -132,6 +137,9 @@ func (s *sweeping) notes(sum *summary) (notes []string) {
 		if len(t.Missing) > 0 {
 			notes = append(notes, fmt.Sprintf("%s requires events that none of its runs had, so the sweep is vacuous: %s.", t.Scenario, strings.Join(t.Missing, ", ")))
 		}
+	}
+	for _, sentence := range sum.absentKnown() {
+		notes = append(notes, "T"+sentence[1:]+".")
 	}
 	for _, ob := range s.missingRuns(sum) {
 		notes = append(notes, "Not tested: "+ob.String()+".")

@@ -18,7 +18,7 @@ type Enumerator interface {
 // command without -shard makes what the shards left out, and gives the verdict.
 func (s *sweeping) missingRuns(sum *summary) []run.Obligation {
 	made, planned := s.results.made(), s.trials.size()
-	if s.trials.sharded || made >= planned {
+	if s.trials.sharded || made >= planned || s.failedFast {
 		return nil
 	}
 	names := s.scenarioNames()

@@ -16,7 +16,7 @@ import (
 // columns of the sweep's table, by exit code.
 var columns = [...]int{run.ExitOK, run.ExitSafety, run.ExitLiveness, run.ExitUnknown, run.ExitVacuous, run.ExitNotDeterministic, run.ExitInternal}
 
-// maxFailures is the number of failing runs that a sweep prints one by one.
+// maxFailures is the number of failing runs that a sweep annotates, or prints with their classes.
 const maxFailures = 20
 
 // print prints the sweep for people: a table, what no run exercised, and the failures. It ends with
@@ -27,6 +27,9 @@ func (s *sweeping) print(sum *summary) error {
 	groups := triageGroups(sum.runs)
 	if len(groups) > 0 {
 		verdict = strings.TrimSpace(verdict) + "; " + triageTotals(groups) + "\n"
+	}
+	if sum.hasKnown {
+		verdict = strings.TrimSpace(verdict) + ", apart from known findings\n"
 	}
 	fmt.Fprintln(w, verdict)
 	printTallies(w, sum.Scenarios)
@@ -44,7 +47,11 @@ func (s *sweeping) print(sum *summary) error {
 	sum.printExcuses(w)
 	sum.printJudgedFaults(w)
 	printSpaces(w, sum.reportSpaces(), s.opts.Spaces)
-	s.printFailures(w, representatives(s.distinctFailures(sum)), sum.failures)
+	s.printClassified(w, sum)
+	s.printFindings(w, sum)
+	for _, sentence := range sum.absentKnown() {
+		fmt.Fprintf(w, "\n%s\n", sentence)
+	}
 	for _, d := range sum.Differing {
 		fmt.Fprintf(w, "\n%s: %s\n", s.console.Paint(run.ExitNotDeterministic, run.Outcomes[run.ExitNotDeterministic]), d)
 	}
@@ -55,6 +62,13 @@ func (s *sweeping) print(sum *summary) error {
 	if page := s.pageFile(); page != "" {
 		fmt.Fprintf(w, "\npage %s\n", page)
 	}
+	s.printEnd(w, sum, verdict)
+	_, err := io.WriteString(s.console.Out, w.String())
+	return err
+}
+
+// printEnd prints what the sweep has made and left out, its verdict, and the command for the next step.
+func (s *sweeping) printEnd(w io.Writer, sum *summary, verdict string) {
 	simulated := s.printPace(w, sum)
 	if s.opts.Twice {
 		fmt.Fprintln(w, "each run was made twice, and the traces were compared")
@@ -65,7 +79,11 @@ func (s *sweeping) print(sum *summary) error {
 	if sum.Search != nil {
 		s.printSearch(w, sum)
 	}
-	if sum.NotRun > 0 && !s.stopped && s.opts.Budget > 0 {
+	switch {
+	case sum.NotRun == 0 || s.stopped:
+	case s.failedFast:
+		fmt.Fprintf(w, "%d runs were skipped: -fail-fast has stopped the sweep\n", sum.NotRun)
+	case s.opts.Budget > 0:
 		fmt.Fprintf(w, "%d runs were skipped: the budget of %v was used up\n", sum.NotRun, s.opts.Budget)
 	}
 	for _, ob := range s.missingRuns(sum) {
@@ -77,22 +95,31 @@ func (s *sweeping) print(sum *summary) error {
 	if simulated {
 		fmt.Fprintf(w, "traces %s\n", sum.Traces)
 	}
-	if len(sum.failures) > 0 {
-		first := worst(sum.failures)
-		fmt.Fprintf(w, "%s\n%s\n", s.console.Verdict(first), s.reproduce(first))
-	} else {
-		fmt.Fprint(w, verdict)
-	}
+	last := s.lastLines(sum)
+	fmt.Fprint(w, cmp.Or(last, verdict))
 	if _, live := s.runner.(LiveRunner); s.stopped && live {
 		fmt.Fprintf(w, "interrupted: %d runs remain; start again with\n", sum.NotRun)
 	} else if s.stopped {
 		fmt.Fprintf(w, "interrupted: %d runs remain; resume the sweep with\n", sum.NotRun)
 	}
-	if s.stopped || len(sum.failures) == 0 {
+	if s.stopped || last == "" {
 		fmt.Fprintln(w, s.command())
 	}
-	_, err := io.WriteString(s.console.Out, w.String())
-	return err
+}
+
+// lastLines returns the verdict and the command of the gravest failure that is not known, or "".
+func (s *sweeping) lastLines(sum *summary) string {
+	if !sum.hasKnown && len(sum.failures) > 0 {
+		first := worst(sum.failures)
+		return s.console.Verdict(first) + "\n" + s.reproduce(first) + "\n"
+	}
+	// The first check that a run fails may have the known finding, so the verdict is that of a group.
+	for _, f := range sum.findings() {
+		if !f.Known {
+			return fmt.Sprintf("%s, seed %d: %s: %s\n%s\n", f.Smallest.Scenario, f.Smallest.Seed, s.console.Paint(f.Exit, f.Outcome), f.Reason, s.reproduce(sum.resultOf(f.Smallest)))
+		}
+	}
+	return ""
 }
 
 // printPace prints the speed of the simulation, and reports whether there was one. A LiveRunner may
@@ -138,6 +165,10 @@ func (s *sweeping) command() string {
 	}
 	if o.Reference != "" {
 		line += " -reference " + run.Quote(o.Reference)
+	}
+	line += o.Known.Flags()
+	if o.FailFast {
+		line += " -fail-fast"
 	}
 	if o.Shards > 0 {
 		line += fmt.Sprintf(" -shard %d/%d", o.Shard, o.Shards)
@@ -249,8 +280,7 @@ func printGoals(w io.Writer, tallies []tally) {
 	}
 }
 
-// shown are the failures that are printed one by one, and have reports: the first, and the
-// first of the gravest, which the last line makes again.
+// shown returns the first failures, including the first of the gravest.
 func shown(failures []*run.Result) []*run.Result {
 	if len(failures) <= maxFailures {
 		return failures
@@ -260,28 +290,6 @@ func shown(failures []*run.Result) []*run.Result {
 		list[maxFailures-1] = w
 	}
 	return list
-}
-
-// printFailures prints the failures that stand for all.
-func (s *sweeping) printFailures(w io.Writer, failures, all []*run.Result) {
-	if s.trials.blocked && len(failures) > 0 {
-		fmt.Fprintln(w, "\nthe first failure of each scenario and check")
-	}
-	for i, r := range shown(failures) {
-		fmt.Fprintf(w, "\n%s, seed %d: %s\n", r.Scenario, r.Seed, s.console.Paint(r.Exit, outcomeOf(r)))
-		if _, all := reasons(r); all != "" {
-			fmt.Fprintln(w, output.Indent(all))
-		}
-		s.printDuplicates(w, r, all)
-		isNoise := r.Triage != nil && r.Triage.Class == run.ClassError
-		if text := s.explanation(r); text != "" && i < maxExplained && (i == 0 || !isNoise) {
-			fmt.Fprintf(w, "\n%s\n", output.Indent(text))
-		}
-		fmt.Fprintf(w, "  %s\n", s.reproduce(r))
-	}
-	if more := len(failures) - maxFailures; more > 0 {
-		fmt.Fprintf(w, "\n... and %d more: see sweep-*.jsonl in %s\n", more, s.opts.Out)
-	}
 }
 
 func (s *sweeping) reproduce(r *run.Result) string {

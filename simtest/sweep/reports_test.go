@@ -29,7 +29,7 @@ func (g *failingGuest) Run(q run.Request) (*run.Result, error) {
 	if q.Out != "" && !q.Brief {
 		g.full = append(g.full, q.Seed)
 	}
-	v := run.Verdict{Check: "register", Verdict: run.WordViolation, Summary: []string{"stale read", "lost write"}[q.Seed%2]}
+	v := run.Verdict{Check: "assertions", Verdict: run.WordViolation, Summary: []string{"stale read", "lost write"}[q.Seed%2]}
 	return &run.Result{Scenario: q.Scenario, Seed: q.Seed, Events: 100 - q.Seed, Trace: "0000000000000001", Verdicts: []run.Verdict{v}}, nil
 }
 
@@ -43,10 +43,10 @@ func TestEachGroupOfGuestFailuresIsReportedOnce(t *testing.T) {
 	for range 2 { // the second sweep reuses the results and the reports
 		var out strings.Builder
 		code, err := Run(&output.Console{Out: &out, Err: &out, Now: time.Now}, guest, o, "0123456789ab")
-		if err != nil || code != run.ExitSafety || !slices.Equal(guest.full, []uint64{5, 6}) {
+		if err != nil || code != run.ExitSafety || !slices.Equal(slices.Sorted(slices.Values(guest.full)), []uint64{5, 6}) {
 			t.Fatalf("exit code %d, error %v, full reports of %v", code, err, guest.full)
 		}
-		if text := out.String(); !strings.Contains(text, "the same failure in 2 other seeds: 2,4") || strings.Contains(text, "guest, seed 3:") {
+		if text := out.String(); !strings.Contains(text, "in 3 of 6 runs: seeds 2,4,6") || strings.Contains(text, "guest, seed 3:") {
 			t.Error(text)
 		}
 	}

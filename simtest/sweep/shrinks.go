@@ -25,7 +25,7 @@ type shrinking struct {
 	goes  func() bool
 }
 
-// Shrink shrinks the first stored failure of each scenario and check, or a shard's part of them. It
+// Shrink shrinks the first stored failure of each scenario, check and finding, or a shard's part of them. It
 // prints the results, adds them to the analysis, and returns the gravest exit code. Failures that
 // were shrunk before are not tried again.
 func Shrink(c *output.Console, runner run.Runner, o *flags.Options, build string) (int, error) {

@@ -10,12 +10,24 @@ import (
 	"simulacrum/simtest/run"
 )
 
-// failureGroup summarizes the failing runs of one scenario that have the same signature.
+// maxConsequences limits the consequences that a group names.
+const maxConsequences = 20
+
+// failureGroup summarizes the runs of one scenario that have the same finding, or another failure with
+// the same signature.
 type failureGroup struct {
+	// Name is that of the run.Finding; "" for a failure of another kind.
+	Name     string  `json:"name,omitempty"`
 	Runs     int     `json:"runs"`
 	Smallest example `json:"smallest"`
+	// Seeds are the lowest ones.
+	Seeds []uint64 `json:"seeds,omitempty"`
+	// Consequences are the names of the anomalies that the finding can explain in some run, sorted.
+	Consequences []string `json:"consequences,omitempty"`
 	// CommonFaults are the kinds of faults that may have caused the failure in each of the runs.
 	CommonFaults []string `json:"common_faults,omitempty"`
+	// Known is set in the final output if the user has named the finding.
+	Known bool `json:"known,omitempty"`
 }
 
 // plus returns the group of the runs of both. Only the receiver may be empty.
@@ -27,8 +39,18 @@ func (g failureGroup) plus(other failureGroup) failureGroup {
 		g.Smallest = other.Smallest
 	}
 	g.Runs += other.Runs
+	g.Seeds = lowest(g.Seeds, other.Seeds, maxListedSeeds)
+	g.Consequences = lowest(g.Consequences, other.Consequences, maxConsequences)
 	g.CommonFaults = slices.DeleteFunc(slices.Clone(g.CommonFaults), func(kind string) bool { return !slices.Contains(other.CommonFaults, kind) })
 	return g
+}
+
+// lowest returns the n lowest elements of the union of two lists, which do not depend on the order of merges.
+func lowest[T cmp.Ordered](a, b []T, n int) []T {
+	union := slices.Concat(a, b)
+	slices.Sort(union)
+	union = slices.Compact(union)
+	return union[:min(len(union), n)]
 }
 
 // example is one failing run.
@@ -38,40 +60,75 @@ type example struct {
 	Faults int    `json:"faults"` // that may have caused the failure
 	Events uint64 `json:"events"`
 	Reason string `json:"reason"`
-	// Anomaly is the title of the one that accounts for Exit, or "".
+	// Anomaly is the title of the finding, or "".
 	Anomaly string `json:"anomaly,omitempty"`
+	// Earlier counts the run's findings before this one.
+	Earlier int `json:"earlier_findings,omitempty"`
 
 	Details *analysis.Example `json:"details,omitempty"`
 }
 
-// compare orders examples from the easiest to debug: few faults first, then few events.
+// compare orders examples from the easiest to debug: those whose reports begin with the finding, then those
+// with few faults, and then those with few events.
 func (e example) compare(other example) int {
-	return cmp.Or(cmp.Compare(e.Faults, other.Faults), cmp.Compare(e.Events, other.Events), cmp.Compare(e.Seed, other.Seed))
+	return cmp.Or(cmp.Compare(e.Earlier, other.Earlier), cmp.Compare(e.Faults, other.Faults), cmp.Compare(e.Events, other.Events), cmp.Compare(e.Seed, other.Seed))
 }
 
 // maxReasonRunes limits an example's description, which is stored with every block.
 const maxReasonRunes = 300
 
-// groupOf returns the signature of a failing run, and the group that has only this run.
-func groupOf(r *run.Result) (signature string, g failureGroup) {
+// groupsOf returns a group with only this run for each of its findings, by signature. A failure of
+// another kind has a group too. A run that a LiveRunner has classified has only that of its class.
+func groupsOf(r *run.Result) map[string]failureGroup {
+	groups := map[string]failureGroup{}
+	if !r.Violated() || len(r.Findings) == 0 || r.Triage != nil {
+		groups[signatureOf(r)] = groupOf(r, analysis.DecidingFinding(r))
+	}
+	if r.Triage != nil {
+		return groups
+	}
+	for i := range r.Findings {
+		f := &r.Findings[i]
+		g := groupOf(r, f)
+		g.Name, g.Smallest.Earlier = f.Name, i
+		for _, c := range f.Consequences {
+			g.Consequences = lowest(g.Consequences, []string{c.Name}, maxConsequences)
+		}
+		groups[signatureOfFinding(f)] = g
+	}
+	return groups
+}
+
+// groupOf returns the group that has only one failing run. f is nil if that has no violation.
+func groupOf(r *run.Result, f *run.Finding) failureGroup {
+	e := example{Seed: r.Seed, Exit: r.Exit, Events: r.Events, Details: analysis.ExampleOf(r, f)}
 	check, text := cause(r)
+	if f != nil {
+		check, text = f.Check, f.Message
+		e.Exit, e.Anomaly = f.Exit, f.Title
+	}
 	text, _, _ = strings.Cut(text, "\n")
-	e := example{Seed: r.Seed, Exit: r.Exit, Events: r.Events, Reason: check + ": " + text, Anomaly: analysis.AnomalyOf(r), Details: analysis.ExampleOf(r)}
+	e.Reason = check + ": " + text
 	if runes := []rune(e.Reason); len(runes) > maxReasonRunes {
 		e.Reason = string(runes[:maxReasonRunes]) + "…"
 	}
-	suspects := analysis.SuspectFaults(r)
+	suspects := analysis.SuspectFaults(r, f)
 	e.Faults = len(suspects)
-	return signatureOf(r), failureGroup{Runs: 1, Smallest: e, CommonFaults: analysis.EffectiveKinds(suspects)}
+	return failureGroup{Runs: 1, Smallest: e, Seeds: []uint64{r.Seed}, CommonFaults: analysis.EffectiveKinds(suspects)}
 }
 
-// signatureOf returns what the runs that fail in the same way as r have in common. A check can have one
-// message for several anomalies, and the title of a finding must be true of all its runs.
+func signatureOfFinding(f *run.Finding) string { return run.Outcomes[f.Exit] + ": " + f.Name }
+
+// signatureOf returns what the runs that fail like r have in common, if they are not grouped by their
+// findings. The title of a group must be true of all its runs.
 func signatureOf(r *run.Result) string {
 	check, text := cause(r)
 	signature := run.Signature(r.Exit, check, text)
 	if r.Triage != nil {
 		signature = outcomeOf(r) + ": " + r.Triage.Group
+	}
+	if r.Exit == run.ExitInternal && r.Difference != "" {
+		signature += ", and not deterministic"
 	}
 	if anomaly := analysis.AnomalyOf(r); anomaly != "" {
 		signature += " (" + anomaly + ")"

@@ -35,6 +35,12 @@ type summary struct {
 
 	Coverage *coverageSummary `json:"coverage,omitempty"` // nil: no program has coverage counters
 
+	// ExitWithoutFindings is what Exit would be if all findings were known.
+	ExitWithoutFindings int `json:"exit_without_findings,omitempty"`
+	// KnownNotSeen are the known findings that no run had. They are set only for the final output.
+	KnownNotSeen []string `json:"known_not_seen,omitempty"`
+	hasKnown     bool     // some run had one
+
 	Build *spec.Build `json:"build,omitempty"` // set only for the final output
 
 	Spaces []space.Counts `json:"spaces,omitempty"`
@@ -136,6 +142,7 @@ func (sum *summary) of(scenario string) *tally {
 func (sum *summary) add(r *run.Result) {
 	sum.Runs++
 	sum.Exit = run.Gravest(sum.Exit, r.Exit)
+	sum.ExitWithoutFindings = run.Gravest(sum.ExitWithoutFindings, r.ExitWithoutFindings())
 	if !r.TestsApplication() {
 		sum.miss(r.Probes, slices.Sorted(slices.Values(r.Unreached)))
 	}
@@ -145,7 +152,9 @@ func (sum *summary) add(r *run.Result) {
 	t.Runs++
 	t.Outcomes[run.Outcomes[r.Exit]]++
 	if r.Exit != run.ExitOK {
-		t.group(groupOf(r))
+		for signature, g := range groupsOf(r) {
+			t.group(signature, g)
+		}
 	}
 	t.Events += r.Events
 	t.Virtual += r.Virtual
@@ -177,6 +186,7 @@ func (sum *summary) add(r *run.Result) {
 func (sum *summary) merge(other *summary) {
 	sum.Runs += other.Runs
 	sum.Exit = run.Gravest(sum.Exit, other.Exit)
+	sum.ExitWithoutFindings = run.Gravest(sum.ExitWithoutFindings, other.ExitWithoutFindings)
 	sum.miss(other.Probes, other.Unreached)
 	sum.NoCoverage = sum.NoCoverage || other.NoCoverage
 	sum.Spaces = space.Merge(sum.Spaces, other.Spaces)

@@ -41,6 +41,8 @@ type sweeping struct {
 	again    []*run.Result // failures to make again
 	stopped  bool          // by Ctrl-C: what still runs counts no more
 	err      error
+
+	failedFast bool // -fail-fast has seen a failure: runs that are under way still count
 }
 
 // Run makes all runs that are asked for, prints their results, and returns the exit code. build names
@@ -117,6 +119,11 @@ func (s *sweeping) run() (int, []junitSuite, error) {
 
 // makeMissing makes the runs that have no result, and then the reports of failures that lack one.
 func (s *sweeping) makeMissing() {
+	if s.opts.FailFast {
+		stored := s.results.summary()
+		s.excuseKnown(stored)
+		s.failedFast = stored.Exit != run.ExitOK
+	}
 	if s.opts.Budget > 0 {
 		s.deadline = s.console.Now().Add(s.opts.Budget)
 	}
@@ -137,6 +144,7 @@ func (s *sweeping) makeMissing() {
 // judged returns the summary with its exit code. The caller holds s.mu if there are workers.
 func (s *sweeping) judged() *summary {
 	sum := s.results.summary()
+	s.excuseKnown(sum)
 	sum.judge(!s.trials.sharded)
 	sum.Exit = s.account(sum).Exit()
 	sum.Outcome = run.Outcomes[sum.Exit]
@@ -167,6 +175,9 @@ func open(c *output.Console, runner run.Runner, o *flags.Options, build string) 
 		if s.trials.prints[i], err = s.keys.of(q); err != nil {
 			return nil, err
 		}
+	}
+	for _, scenario := range o.Scenarios {
+		s.describe(scenario) // so that workers only read the map
 	}
 	s.trials.grouped = s.groupedScenarios()
 	if err := s.readCommentary(); err != nil {
@@ -247,7 +258,8 @@ func (s *sweeping) shareBudget() *fairshare.Queue {
 func (s *sweeping) take() (trial, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.err != nil || s.stopped || s.results.made() == s.trials.size() || !s.deadline.IsZero() && !s.console.Now().Before(s.deadline) {
+	isLate := !s.deadline.IsZero() && !s.console.Now().Before(s.deadline)
+	if s.err != nil || s.stopped || s.failedFast || isLate || s.results.made() == s.trials.size() {
 		return trial{}, false
 	}
 	if s.shares != nil {
@@ -283,6 +295,7 @@ func (s *sweeping) work() {
 		if err == nil {
 			err = s.results.put(t, r, r.Unwritten == "") // without its files: the next sweep may be able to write them
 			s.progress.done(r)
+			s.failedFast = s.failedFast || s.opts.FailFast && s.isNewFailure(r)
 		}
 		if err == nil {
 			err = s.stream(t, r)
@@ -319,6 +332,7 @@ func (s *sweeping) make(t trial, lineage *run.Lineage, report reportKind) (*run.
 	}
 	r, err := run.Once(s.runner, q, s.opts.Twice)
 	if err == nil {
+		r.Timeline = nil // it is large, and the run's folder has it
 		r.Lineage, q.Lineage = lineage, nil
 		err = s.storeBlocks(r)
 	}
@@ -333,14 +347,15 @@ func (s *sweeping) make(t trial, lineage *run.Lineage, report reportKind) (*run.
 	return r, nil
 }
 
-// unreported returns the failures that need a report and have none: those that are printed, and
-// the examples of the page. Shards and blocks write no reports, since each takes 2 MB.
+// unreported returns the failures that need a report and have none: the examples of the findings, and the
+// failures that the last line and the annotations name. Shards and blocks write no reports, since each takes 2 MB.
 func (s *sweeping) unreported() []*run.Result {
 	sum := s.results.summary()
-	list := slices.Clone(shown(s.distinctFailures(sum)))
-	for _, example := range s.pageExamples(sum) {
-		if !slices.Contains(list, example) {
-			list = append(list, example)
+	s.excuseKnown(sum)
+	list := s.pageExamples(sum)
+	for _, r := range shown(slices.DeleteFunc(s.newFailures(sum), s.trials.isGrouped)) {
+		if !slices.Contains(list, r) {
+			list = append(list, r)
 		}
 	}
 	return slices.DeleteFunc(list, func(r *run.Result) bool { return s.results.reported(s.trialOf(r)) })

@@ -13,6 +13,7 @@ import (
 
 	"simulacrum/internal/shard"
 	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
 )
 
 // Options are the command line, read.
@@ -40,6 +41,9 @@ type Options struct {
 	Search    bool
 	Round     int  // seeds in a round of a search
 	Spaces    bool // list the empty cells of each space
+	FailFast  bool // a sweep starts no more runs after its first failure
+	// Stored is the folder of the run for the subcommands shrink and explain, below Out; otherwise "".
+	Stored string
 
 	// Warnings name the flags that have no effect beside the others.
 	Warnings []string
@@ -60,13 +64,13 @@ func PrintUsage(w io.Writer) {
 	f.PrintDefaults()
 }
 
-// maxRound is the most seeds in a round of a search.
-const maxRound = 100_000
+// maxRound is the most seeds in a round of a search, and defaultRound their usual number.
+const maxRound, defaultRound = 100_000, 16
 
 // forRuns and forSweeps are the flags that make sense for one kind only.
 var (
 	forRuns   = [...]string{"seed", "until", "why", "fork", "plan", "v", "inspect", "copy", "spans", "explain", "break", "stacks"}
-	forSweeps = [...]string{"jobs", "shuffle", "budget", "shard", "junit", "search", "round", "spaces"}
+	forSweeps = [...]string{"jobs", "shuffle", "budget", "shard", "junit", "search", "round", "spaces", "fail-fast"}
 )
 
 // Parse reads the command line. flag.ErrHelp means that help was asked for.
@@ -134,13 +138,15 @@ func flagsInto(o *Options) *flag.FlagSet {
 		return err
 	})
 	f.BoolVar(&o.Search, "search", false, "steer the sweep: most seeds mutate an earlier run shortly before it reached a rare cell or probe")
-	f.IntVar(&o.Round, "round", 16, "`seeds` in a round of -search; its runs can be made in parallel, and learn only from earlier rounds")
+	f.IntVar(&o.Round, "round", defaultRound, "`seeds` in a round of -search; its runs can be made in parallel, and learn only from earlier rounds")
 	f.BoolVar(&o.Spaces, "spaces", false, "after a sweep, list the empty cells of each space, and why others are impossible; stored results are reused")
+	f.BoolVar(&o.FailFast, "fail-fast", false, "start no more runs of a sweep after its first failure that is not known")
+	f.Func("known", "the findings whose names contain this `text` fail no sweep, and reports, -shrink and -explain pass over them; may be repeated", o.parseKnown)
 	f.StringVar(&o.JUnit, "junit", "", "write the results of a sweep to this `file` as JUnit XML")
 	f.Func("shuffle", "sweep in an order drawn from this `seed`; -json then prints each line when its run ends", o.parseShuffle)
 	f.Func("budget", "wall `time` after which a sweep, -shrink or -explain starts no more runs, except to write the reports of failures", Time(&o.Budget))
-	f.BoolVar(&o.Shrink, "shrink", false, "if the run fails, look for a smaller scenario that fails the same way; with -seeds, do that for the first stored failure of each check")
-	f.BoolVar(&o.Explain, "explain", false, "if the run has a violation, shrink it, and find the faults that it needs and the moment that decides it; this takes at most -budget (default 3m)")
+	f.BoolVar(&o.Shrink, "shrink", false, "if the run fails, look for a smaller scenario that fails the same way; with -seeds, do that for the first stored failure of each check and finding")
+	f.BoolVar(&o.Explain, "explain", false, "if the run has a violation, shrink it, and find the faults that it needs and the moment that decides it; this takes at most -budget of wall time (default 3m)")
 	f.BoolVar(&o.Twice, "check-determinism", false, "execute each run twice and compare the traces")
 	f.BoolVar(&o.List, "list", false, "list scenarios, workloads, faults, checks, probes and knobs; -list TOPIC prints one of these")
 	return f
@@ -246,6 +252,11 @@ func (o *Options) parseScenarios(s string) error {
 		o.Scenarios = append(o.Scenarios, name)
 	}
 	return nil
+}
+
+func (o *Options) parseKnown(s string) error {
+	o.Known = o.Known.With(s)
+	return spec.ValidateKnown(s)
 }
 
 func (o *Options) parseFork(s string) (err error) {

@@ -51,3 +51,11 @@ func (o *Options) Resolve(runner run.Runner) error {
 	}
 	return nil
 }
+
+// OneRun returns the request for the first scenario and seed, with its folder.
+func (o *Options) OneRun(runner run.Runner) run.Request {
+	q := o.Request
+	q.Scenario, q.Seed = o.Scenarios[0], o.First
+	q.Out = cmp.Or(o.Stored, run.Folder(runner, q))
+	return q
+}

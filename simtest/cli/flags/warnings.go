@@ -20,6 +20,8 @@ func (o *Options) warnOfUnusedFlags(given map[string]bool) {
 			reason = "-json always has all results"
 		case o.Sweep && o.Shrink && name == "spaces":
 			reason = "-shrink reports only failures"
+		case o.Sweep && o.Shrink && name == "fail-fast":
+			reason = "-shrink takes failures that a sweep has stored"
 		default:
 			continue
 		}
@@ -32,7 +34,7 @@ func (o *Options) warnOfUnusedFlags(given map[string]bool) {
 func (o *Options) watchRepeats(set *flag.FlagSet) {
 	set.VisitAll(func(f *flag.Flag) {
 		_, isSwitch := f.Value.(interface{ IsBoolFlag() bool })
-		if !isSwitch && f.Name != "scenario" { // scenarios add up
+		if !isSwitch && f.Name != "scenario" && f.Name != "known" { // these add up
 			f.Value = &watchedValue{Value: f.Value, name: f.Name, options: o}
 		}
 	})

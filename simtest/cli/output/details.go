@@ -29,7 +29,7 @@ func (c *Console) reportDetails(w io.Writer, q run.Request, r *run.Result) {
 	reportReads(w, r.Messages)
 	if len(r.Verdicts) > 0 {
 		fmt.Fprintf(w, "\nverdicts\n")
-		c.reportVerdicts(w, q, r.Verdicts)
+		c.reportVerdicts(w, q, r, r.Verdicts)
 	}
 	reportObligations(w, r.Obligations)
 	if len(r.Warnings) > 0 {

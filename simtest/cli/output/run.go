@@ -3,6 +3,7 @@ package output
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"simulacrum/checker"
@@ -17,6 +18,8 @@ func (c *Console) Run(q run.Request, r *run.Result, twice bool) error {
 	if r.Replay != "" {
 		fmt.Fprintf(w, "\n%s\n", Indent(r.Replay))
 	}
+	reportFindings(w, r.Findings)
+	reportTimeline(w, r.Timeline)
 	if c.Details {
 		c.reportDetails(w, q, r)
 	} else {
@@ -57,7 +60,11 @@ func reportBreakdown(w io.Writer, r *run.Result) {
 	}
 }
 
-func (c *Console) reportVerdicts(w io.Writer, q run.Request, verdicts []run.Verdict) {
+func (c *Console) reportVerdicts(w io.Writer, q run.Request, r *run.Result, verdicts []run.Verdict) {
+	limit := MaxDetailLines
+	if r.Explanation != nil {
+		limit = maxExplainedLines
+	}
 	width := 0
 	for _, v := range verdicts {
 		width = max(width, len(v.Check))
@@ -80,7 +87,7 @@ func (c *Console) reportVerdicts(w io.Writer, q run.Request, verdicts []run.Verd
 		if v.Confirmed != "" {
 			fmt.Fprintf(w, "    confirmed: %s\n", v.Confirmed)
 		}
-		Details(w, v.Summary, v.Details)
+		printDetails(w, v.Summary, v.Details, limit)
 		for line := range strings.Lines(v.Waits) {
 			fmt.Fprintf(w, "    %s\n", Cut(strings.TrimSuffix(line, "\n")))
 		}
@@ -90,9 +97,15 @@ func (c *Console) reportVerdicts(w io.Writer, q run.Request, verdicts []run.Verd
 	}
 }
 
-// Details explains a summary by the first of the details; what the summary
-// has said already is left out.
+// Details prints the first of the details, without what the summary has said already, and then the
+// messages of the others.
 func Details(w io.Writer, summary string, details []string) {
+	printDetails(w, summary, details, MaxDetailLines)
+}
+
+// printDetails is Details with a limit of lines. A longer text loses its middle, since a stack begins
+// with what matters, and a list of steps ends with it.
+func printDetails(w io.Writer, summary string, details []string, limit int) {
 	if len(details) == 0 {
 		return
 	}
@@ -101,16 +114,13 @@ func Details(w io.Writer, summary string, details []string) {
 	if first != "" {
 		lines = strings.Split(strings.TrimRight(first, "\n"), "\n")
 	}
-	for i, l := range lines {
-		if i == MaxDetailLines {
-			fmt.Fprintf(w, "    ... and %d more lines\n", len(lines)-i)
-			break
-		}
+	if more := len(lines) - limit; more > 0 {
+		lines = slices.Replace(lines, limit/2, limit/2+more, fmt.Sprintf("... and %d more lines", more))
+	}
+	for _, l := range lines {
 		fmt.Fprintf(w, "    %s\n", Cut(l))
 	}
-	if more := len(details) - 1; more > 0 {
-		fmt.Fprintf(w, "    ... and %d more like this, in results.json and index.html\n", more)
-	}
+	otherDetails(w, details)
 }
 
 // reportInspection prints what -inspect and -stacks asked for.
@@ -132,11 +142,12 @@ func (c *Console) reportHint(w io.Writer, q run.Request, r *run.Result) {
 		fmt.Fprintln(w, "\nnext: add -v for the logs of the nodes, or sweep the run's scenario.toml without -real for a failure that repeats")
 		return
 	}
-	advice := "add -shrink for a smaller failing run, -explain for its cause, "
-	if r.Explanation != nil {
-		advice = "add "
+	if len(r.Files) > 0 && r.Explanation == nil && r.Violated() && q.Fork == nil && q.Until == 0 {
+		fmt.Fprintf(w, "\nnext: %s for a smaller failing run, or %s for its cause\n", q.OnFolder("shrink"), q.OnFolder("explain"))
+		fmt.Fprintln(w, "  add -v for trace.txt with every event, or -why EVENT for the causes of an event")
+	} else {
+		fmt.Fprintln(w, "\nnext: add -v for trace.txt with every event, or -why EVENT for the causes of an event")
 	}
-	fmt.Fprintf(w, "\nnext: %s-v for trace.txt with every event, or -why EVENT for the causes of an event\n", advice)
 	for _, l := range r.Leads {
 		fmt.Fprintf(w, "  causes of the response to T%d: %s -why %d\n", l.Op, q.Again(), l.Answer)
 	}

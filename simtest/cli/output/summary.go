@@ -31,7 +31,7 @@ func (c *Console) reportSummary(w io.Writer, q run.Request, r *run.Result) {
 	reportBreakdown(w, r)
 	if failed := failedVerdicts(r); len(failed) > 0 {
 		fmt.Fprintln(w)
-		c.reportVerdicts(w, q, failed)
+		c.reportVerdicts(w, q, r, failed)
 	}
 	reportExplanation(w, r.Explanation)
 	reportWhy(w, q, r, false)
@@ -75,7 +75,8 @@ func (c *Console) reportSummary(w io.Writer, q run.Request, r *run.Result) {
 	row("more", "-details lists every fault and check")
 }
 
-// failedVerdicts returns the verdicts that are not ok, those that decide the exit code first.
+// failedVerdicts returns the verdicts that are not ok, in the order of the findings. The others
+// begin with those that decide the exit code.
 func failedVerdicts(r *run.Result) []run.Verdict {
 	var deciding, others []run.Verdict
 	for _, v := range r.Verdicts {
@@ -87,7 +88,9 @@ func failedVerdicts(r *run.Result) []run.Verdict {
 			others = append(others, v)
 		}
 	}
-	return append(deciding, others...)
+	failed := append(deciding, others...)
+	inOrderOfFindings(r, failed)
+	return failed
 }
 
 func systemText(r *run.Result) string {

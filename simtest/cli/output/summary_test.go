@@ -56,7 +56,7 @@ func TestFailingRunStartsWithViolation(t *testing.T) {
 	r.Verdicts = append(r.Verdicts, run.Verdict{Check: "vacuity", Verdict: run.WordVacuous},
 		run.Verdict{Check: "register", Verdict: run.WordViolation, Summary: "stale read", Details: []string{"T1 read 3"}})
 	lines := printed(t, r, false)
-	if lines[2] != "  register  violation: stale read" || lines[3] != "    T1 read 3" || lines[4] != "  vacuity   vacuous" {
+	if !strings.HasPrefix(lines[2], "finding 1") || lines[4] != "  register  violation: stale read" || lines[5] != "    T1 read 3" || lines[6] != "  vacuity   vacuous" {
 		t.Error(strings.Join(lines, "\n"))
 	}
 }

@@ -10,7 +10,9 @@ import (
 // have all.
 const (
 	MaxDetailLines = 24
-	maxLine        = 300 // characters
+	// maxExplainedLines replaces that limit after -explain, whose reader wants the whole example.
+	maxExplainedLines = 100
+	maxLine           = 300 // characters
 )
 
 // OneLine is the beginning of a text, for a place that has one line.

@@ -34,7 +34,7 @@ func TestWhyHidesTimersAndPings(t *testing.T) {
 // A violation that is only known at the end of a run has no event that is worth asking about.
 func TestWhyIsSuggestedOnlyForLocatedViolations(t *testing.T) {
 	var b strings.Builder
-	(&Console{}).reportVerdicts(&b, run.Request{}, []run.Verdict{
+	(&Console{}).reportVerdicts(&b, run.Request{}, &run.Result{}, []run.Verdict{
 		{Check: "a", Verdict: run.WordViolation, Event: 7},
 		{Check: "b", Verdict: run.WordViolation, Event: 8, Unlocated: true},
 	})

@@ -88,6 +88,9 @@ type Finding struct {
 	Outcome, Reason string
 	// Anomaly is the title of what the runs have in common, if they ended with a violation.
 	Anomaly string
+	// Name is that of the run.Finding, or "". Known is set if the user has named it as known.
+	Name  string
+	Known bool
 	// Injected is set if the failure is only an injected error or delay that reached its caller.
 	Injected bool
 	// Runs counts all runs of the Scenarios that had this failure.

@@ -5,68 +5,74 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/checker"
 	"simulacrum/internal/guarantee"
 	"simulacrum/simtest/internal/fisher"
 	"simulacrum/simtest/run"
 )
 
-// decidingViolation returns the first violation that accounts for a run's exit code, or nil.
-func decidingViolation(r *run.Result) *checker.Verdict {
+// DecidingFinding returns the first anomaly of the first check that accounts for a run's exit code. It
+// returns nil if the run has no violation.
+func DecidingFinding(r *run.Result) *run.Finding {
 	i := slices.IndexFunc(r.Verdicts, func(v run.Verdict) bool { return v.Exit() == r.Exit })
 	if i < 0 || !r.Violated() {
 		return nil
 	}
-	return &r.CheckerVerdicts()[i]
+	for _, a := range r.Anomalies() {
+		if a.Check == r.Verdicts[i].Check {
+			return &a
+		}
+	}
+	return run.Known("").FirstNew(r)
 }
 
 // AnomalyOf returns the title of the anomaly that accounts for a run's exit code, or "" if it has no violation.
 func AnomalyOf(r *run.Result) string {
-	if v := decidingViolation(r); v != nil {
-		return guarantee.FirstAnomaly(v).Title
+	if f := DecidingFinding(r); f != nil {
+		return f.Title
 	}
 	return ""
 }
 
-// ExampleOf returns what a finding shows of a failed run.
-func ExampleOf(r *run.Result) *Example {
+// ExampleOf returns what the analysis shows of one finding of a run, or of its failure if f is nil.
+func ExampleOf(r *run.Result, f *run.Finding) *Example {
 	account := guarantee.Judge(r.JudgedVerdicts(), r.Circumstances)
 	e := &Example{Anomalies: account.Titles(), Violated: account.With(guarantee.Violated), Sketch: r.Sketch, Chart: r.Chart}
-	if v := decidingViolation(r); v != nil {
-		e.Meaning, e.At = guarantee.FirstAnomaly(v).Meaning, firstEvidence(v)
-	}
 	deciding := slices.IndexFunc(r.Verdicts, func(v run.Verdict) bool { return v.Exit() == r.Exit })
-	if deciding >= 0 && len(r.Verdicts[deciding].Details) > 0 {
-		e.Explanation = shorten(r.Verdicts[deciding].Details[0])
+	shown, detail := deciding, 0
+	if f != nil {
+		e.Meaning, e.At = guarantee.Describe(f.Kind, f.Check).Meaning, f.At
+		shown = slices.IndexFunc(r.Verdicts, func(v run.Verdict) bool { return v.Check == f.Check && v.Exit() == f.Exit })
+		detail = f.Detail
 	}
-	suspects, _ := limit(SuspectFaults(r), maxPlanLines)
-	for _, f := range suspects {
-		e.Faults = append(e.Faults, shorten(f.Fault))
+	if shown != deciding || detail > 0 { // the run's sketch is of another anomaly
+		e.Sketch = nil
+	}
+	if shown >= 0 && detail < len(r.Verdicts[shown].Details) {
+		e.Explanation = shorten(r.Verdicts[shown].Details[detail])
+	}
+	suspects, _ := limit(SuspectFaults(r, f), maxPlanLines)
+	for _, fault := range suspects {
+		e.Faults = append(e.Faults, shorten(fault.Fault))
 	}
 	return e
 }
 
-// firstEvidence returns when the earliest anomaly of a violation became evident, or 0. That is the
-// one that its sketch shows, even if a graver one gives the title.
-func firstEvidence(v *checker.Verdict) (at int64) {
-	for _, a := range guarantee.AnomaliesOf(v) {
-		if a.At > 0 && (at == 0 || a.At < at) {
-			at = a.At
+// SuspectFaults returns the faults that may have caused a finding, or the run's failure if f is nil: those
+// that had an effect, and did not begin after the anomaly was evident. The time of a liveness violation is
+// the start of a wait, which a later fault can prolong, so it rules out no fault.
+func SuspectFaults(r *run.Result, f *run.Finding) []run.FaultCount {
+	var evident int64
+	if f != nil && f.Exit == run.ExitSafety {
+		evident = f.At
+		// The finding has the time of its check's earliest anomaly, which can be a milder one.
+		for _, v := range r.Verdicts {
+			if v.Check == f.Check && f.Detail == 0 && len(v.Anomalies) > 0 {
+				evident = max(evident, v.Anomalies[0].At)
+			}
 		}
 	}
-	return at
-}
-
-// SuspectFaults returns the faults that may have caused a run's failure: those that had an effect,
-// and did not begin after its anomaly was evident. The time of a liveness violation is the start
-// of a wait, which a later fault can prolong, so it rules out no fault.
-func SuspectFaults(r *run.Result) []run.FaultCount {
-	var evident int64
-	if v := decidingViolation(r); v != nil && r.Exit == run.ExitSafety && len(v.Anomalies) > 0 {
-		evident = v.Anomalies[0].At
-	}
-	return slices.DeleteFunc(slices.Clone(r.Faults), func(f run.FaultCount) bool {
-		return f.Effects == 0 || evident > 0 && f.Start > evident
+	return slices.DeleteFunc(slices.Clone(r.Faults), func(fault run.FaultCount) bool {
+		return fault.Effects == 0 || evident > 0 && fault.Start > evident
 	})
 }
 
@@ -75,7 +81,7 @@ func (f Finding) IsViolation() bool {
 	return !f.Injected && (f.Exit == run.ExitSafety || f.Exit == run.ExitLiveness)
 }
 
-// Title returns the name of the anomaly, or else the outcome.
+// Title returns the title of the anomaly, or else the outcome.
 func (f Finding) Title() string {
 	if !f.IsViolation() || f.Anomaly == "" {
 		return capitalize(f.Outcome)

@@ -13,7 +13,7 @@ func TestExampleHasWhatWasViolatedAndTheFaultsWithAnEffect(t *testing.T) {
 	r.Verdicts = append(r.Verdicts, run.Verdict{Check: "duplicates", Verdict: run.WordViolation})
 	r.Faults = []run.FaultCount{{Kind: "pause", Fault: "pause n1"}, {Kind: "crash", Fault: "crash n2", Effects: 1}}
 	r.Judge()
-	e := ExampleOf(r)
+	e := ExampleOf(r, DecidingFinding(r))
 	if !slices.Equal(e.Violated, []string{"No duplicate commits"}) || !slices.Equal(e.Faults, []string{"crash n2"}) || e.Explanation != "" {
 		t.Errorf("the example is %+v", e)
 	}
@@ -21,7 +21,7 @@ func TestExampleHasWhatWasViolatedAndTheFaultsWithAnEffect(t *testing.T) {
 		t.Errorf("the kinds with an effect are %q", got)
 	}
 	r.Verdicts[1].Details = []string{"first", "second"}
-	if got := ExampleOf(r).Explanation; got != "first" {
+	if got := ExampleOf(r, DecidingFinding(r)).Explanation; got != "first" {
 		t.Errorf("the explanation is %q, want the first detail", got)
 	}
 }
@@ -82,15 +82,15 @@ func TestAFaultAfterTheAnomalyIsNoSuspect(t *testing.T) {
 		{"a wait that began before both", true, 5, []string{"crash", "pause"}},
 	} {
 		r := failedAt(c.liveness, checker.Anomaly{Kind: checker.StaleRead, At: c.at})
-		if got := EffectiveKinds(SuspectFaults(r)); !slices.Equal(got, c.want) || len(ExampleOf(r).Faults) != len(c.want) {
-			t.Errorf("%s: got the kinds %q and the faults %q, want %q", c.name, got, ExampleOf(r).Faults, c.want)
+		if got := EffectiveKinds(SuspectFaults(r, DecidingFinding(r))); !slices.Equal(got, c.want) || len(ExampleOf(r, DecidingFinding(r)).Faults) != len(c.want) {
+			t.Errorf("%s: got the kinds %q and the faults %q, want %q", c.name, got, ExampleOf(r, DecidingFinding(r)).Faults, c.want)
 		}
 	}
 }
 
 func TestTheChartMarksTheAnomalyThatIsDrawn(t *testing.T) {
 	r := failedAt(false, checker.Anomaly{Kind: checker.LostWrite, At: 40}, checker.Anomaly{Kind: checker.StaleRead, At: 20})
-	if got := ExampleOf(r).At; got != 20 {
+	if got := ExampleOf(r, DecidingFinding(r)).At; got != 20 {
 		t.Errorf("the mark is at %d, want 20", got)
 	}
 }

@@ -64,7 +64,11 @@ func (d *Document) Markdown() string {
 	}
 	findings := [][]string{{"finding", "reason", "rate", "smallest example", "command"}}
 	for _, f := range d.Findings {
-		findings = append(findings, []string{f.Title(), f.Outcome + ": " + f.Reason, d.Share(f), d.Name(f.Smallest), f.Command})
+		outcome := f.Outcome
+		if f.Known {
+			outcome = "known " + outcome
+		}
+		findings = append(findings, []string{f.Title(), outcome + ": " + f.Reason, d.Share(f), d.Name(f.Smallest), f.Command})
 	}
 	writeTable(w, findings, maxMarkdownFindings)
 	matrix := [][]string{{"guarantee", "all " + d.Units()}}

@@ -13,6 +13,9 @@ import (
 	"simulacrum/sim"
 )
 
+// Check is the name of the verdict.
+const Check = "replicas"
+
 // State is what a node reports about one of its replicas.
 type State struct {
 	Group    string
@@ -110,9 +113,8 @@ func (l *Ledger) dissent(p point) (Sample, bool) {
 	return Sample{}, false
 }
 
-// Verdict checks that equal positions have equal digests. It is vacuous if nothing was compared.
-func (l *Ledger) Verdict() checker.Verdict {
-	var equal, different []point
+// compared returns the points that have several samples, divided by whether their digests are equal.
+func (l *Ledger) compared() (equal, different []point) {
 	for _, p := range l.points {
 		if _, differs := l.dissent(p); differs {
 			different = append(different, p)
@@ -120,40 +122,25 @@ func (l *Ledger) Verdict() checker.Verdict {
 			equal = append(equal, p)
 		}
 	}
-	v := checker.Verdict{Check: "replicas", Counts: []checker.Count{
+	return equal, different
+}
+
+// Verdict checks that equal positions have equal digests. It is vacuous if nothing was compared.
+func (l *Ledger) Verdict() checker.Verdict {
+	equal, different := l.compared()
+	v := checker.Verdict{Check: Check, Counts: []checker.Count{
 		{Name: "positions compared", N: int64(len(equal) + len(different))}, {Name: "positions that differ", N: int64(len(different))},
 	}}
 	switch {
 	case len(different) > 0:
-		l.describe(&v, equal, different)
+		d, _ := l.Divergence()
+		d.describe(&v)
 	case len(equal) == 0:
 		v.Valid, v.Summary = checker.Vacuous, "no two replicas were seen at the same position"
 	default:
 		v.Valid, v.Summary = checker.OK, "the replicas have equal digests at "+checker.Plural(len(equal), "position")
 	}
 	return v
-}
-
-// describe makes v the violation at the lowest differing position of the group that differed first.
-func (l *Ledger) describe(v *checker.Verdict, equal, different []point) {
-	byPosition := func(a, b point) int { return cmp.Compare(a.position, b.position) }
-	group := different[0].group
-	first := slices.MinFunc(slices.DeleteFunc(different, func(p point) bool { return p.group != group }), byPosition)
-	a := l.samples[first][0]
-	b, _ := l.dissent(first)
-	v.Valid, v.Event, v.Since = checker.Violation, b.Event, int64(b.At)
-	v.Summary = fmt.Sprintf("replicas have different digests at the same position, first at %s: %s has %q, and %s has %q", first, a.Node, a.Digest, b.Node, b.Digest)
-	v.Details = []string{"The first difference is at " + l.list(first)}
-	equal = slices.DeleteFunc(equal, func(p point) bool {
-		isSampled := func(node string) bool {
-			return slices.ContainsFunc(l.samples[p], func(s Sample) bool { return s.Node == node })
-		}
-		isEarlier := p.group == group && p.position < first.position
-		return !isEarlier || !isSampled(a.Node) || !isSampled(b.Node)
-	})
-	if len(equal) > 0 {
-		v.Details = append(v.Details, "They last agreed at "+l.list(slices.MaxFunc(equal, byPosition)))
-	}
 }
 
 // list returns a point and a line for each of its samples.

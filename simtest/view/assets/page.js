@@ -188,9 +188,11 @@ async function start() {
   sideTabs.setNames(["Events", "Messages", "Operations", "Causes", "Fork"]);
   nameStateTabs();
   setUpForks();
-  // Without a moment in the address, skip the boot and start at the first response.
+  // Without a moment in the address, start at the first violation, or else at the first response.
   const [, key, value] = location.hash.match(/^#(event|at)=(\d+)$/) || [], first = run.dots.find((d) => d.outcome === "ok");
-  await seek(key ? { [key]: Math.min(+value, key === "at" ? run.end : run.events) } : { at: first ? first.at + first.latency : 0 });
+  const anomaly = !key && (run.violations.find((v) => !v.unlocated) || run.violations[0]);
+  if (anomaly) await showViolation(anomaly);
+  else await seek(key ? { [key]: Math.min(+value, key === "at" ? run.end : run.events) } : { at: first ? first.at + first.latency : 0 });
   setUpControls();
   setUpPrompt();
 }

@@ -83,7 +83,7 @@ async function showCauses(query, heading) {
   $("subject").replaceChildren(...heading(chain), make("h3", "", "Chain of causes, latest first"));
   sideTabs.select("Causes");
   $("subject").parentNode.scrollTop = 0;
-  seek({ event: chain.events[0].event });
+  await seek({ event: chain.events[0].event });
 }
 
 // loadChain fills the list of causes. It returns null if a later call has overtaken it.

@@ -1,0 +1,65 @@
+package sweep
+
+import (
+	"fmt"
+	"slices"
+
+	"simulacrum/checker"
+	"simulacrum/simtest/run"
+)
+
+// known returns the findings that a scenario or the flags name as known.
+func (s *sweeping) known(scenario string) run.Known {
+	return s.opts.Known.With(s.describe(scenario).Known.Entries()...)
+}
+
+// isNewFailure reports whether a run fails the sweep, which its known findings do not.
+func (s *sweeping) isNewFailure(r *run.Result) bool {
+	return s.known(r.Scenario).Exit(r) != run.ExitOK
+}
+
+// newFailures returns the failed runs that fail the sweep.
+func (s *sweeping) newFailures(sum *summary) []*run.Result {
+	return slices.DeleteFunc(slices.Clone(sum.failures), func(r *run.Result) bool { return !s.isNewFailure(r) })
+}
+
+// excuseKnown marks the known findings of a summary, and takes them out of its exit code. It also lists
+// the entries that match no anomaly.
+func (s *sweeping) excuseKnown(sum *summary) {
+	exit := sum.ExitWithoutFindings
+	var seen []string
+	for _, t := range sum.Scenarios {
+		for signature, g := range t.Groups {
+			seen = append(append(seen, g.Name), g.Consequences...)
+			g.Known = g.Name != "" && s.known(t.Scenario).Has(g.Name)
+			t.Groups[signature] = g
+			if g.Known {
+				sum.hasKnown = true
+			} else {
+				exit = run.Gravest(exit, g.Smallest.Exit)
+			}
+		}
+	}
+	if sum.hasKnown {
+		sum.Exit = exit
+	}
+	if s.trials.sharded { // other shards may have them
+		return
+	}
+	for _, t := range sum.Scenarios {
+		for _, entry := range s.known(t.Scenario).Entries() {
+			if !slices.ContainsFunc(seen, run.Known(entry).Has) && !slices.Contains(sum.KnownNotSeen, entry) {
+				sum.KnownNotSeen = append(sum.KnownNotSeen, entry)
+			}
+		}
+	}
+}
+
+// absentKnown returns a sentence for each known finding that no run had.
+func (sum *summary) absentKnown() (sentences []string) {
+	for _, entry := range sum.KnownNotSeen {
+		sentences = append(sentences, fmt.Sprintf("the known finding %q did not occur in %s: it is fixed, rare, or has another name now",
+			entry, checker.Plural(sum.Runs, "run")))
+	}
+	return sentences
+}
