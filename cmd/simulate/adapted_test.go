@@ -79,6 +79,14 @@ printf 'continue\nstack\nexit\n' >commands`,
   cut -d '|' -f 2-6,8-11 | grep -cv untested | sed 's/$/ full rows/'`,
 		prints: "5 full rows",
 	},
+	"database-bug": { // each part of each line that docs/tutorial.md shows must be in the output
+		before: `git -C "$CHECKOUT" ls-files -z | tar -C "$CHECKOUT" --null -T - -cf source.tar
+mkdir source; cd source; tar -xf ../source.tar; git init -q`,
+		replace: []string{"-jobs 1", "-jobs 1 || [ $? = 3 ]", "-budget 1m", "-budget 1m >explained.txt || [ $? = 3 ]"},
+		after: `cat explained.txt
+sed -n '/^finding 1, at T+[.]/,/ANOMALY/p' docs/tutorial.md | sed 's/\.\.\./\n/g' | while read -r part; do grep -qF -- "$part" explained.txt || { echo "missing: $part"; exit 1; }; done`,
+		prints: "Timeline of",
+	},
 	"search": {replace: []string{"1-2000", "1-4 -round 2"}, prints: "4 runs"},
 	"cluster": {
 		before: backgroundServers,
