@@ -255,6 +255,15 @@ func TestErrors(t *testing.T) {
 	}
 	printed, _ := simulateBuild(t, t.TempDir(), run.ExitUsage, ".")
 	has(t, "the error outside of a module", printed, "there is no go.mod")
+
+	vendored := files{
+		"go.mod":                             goMod("example.test/app", "require example.test/private v1.0.0"),
+		"main.go":                            "package main\nimport _ `example.test/private`\nfunc main() {}",
+		"vendor/modules.txt":                 "# example.test/private v1.0.0\n## explicit\nexample.test/private\n",
+		"vendor/example.test/private/lib.go": "package private",
+	}
+	printed, _ = simulateBuild(t, vendored.write(t, t.TempDir()), run.ExitUsage, ".")
+	has(t, "the error for a vendored module", printed, "which does not use the folder vendor")
 }
 
 // A constraint on the version of the language stays: it decides what the file may use.

@@ -3,6 +3,7 @@ package build
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -98,12 +99,16 @@ func (c *compilation) blamesPatches(complaint string) bool {
 	return false
 }
 
-// explain returns an error that says what the program, a library or the toolchain lacks. It quotes
+// explain returns an error that says what the program, a library, the toolchain or the simulator lacks. It quotes
 // the errors in the code for Linux, since those of the later attempts are only consequences.
 func (c *compilation) explain(refused []*unit, failure error) error {
 	text := failure.Error()
 	if c.blamesPatches(text) {
 		return fmt.Errorf("the changes for guests do not compile with %s:\n%s\nRun the command again with GOTOOLCHAIN=%s", c.version, text, fallbackToolchain)
+	}
+	if _, err := os.Stat(filepath.Join(filepath.Dir(c.mod), "vendor", "modules.txt")); err == nil && len(refused) == 0 {
+		return fmt.Errorf("%s does not compile for the simulator, which does not use the folder vendor:\n%s\n"+
+			"If a module is only in that folder, move it out, and add a replace directive for it to go.mod", c.target, text)
 	}
 	if len(refused) == 0 {
 		return fmt.Errorf("%s does not compile:\n%s", c.target, text)
