@@ -66,11 +66,25 @@ func (g *catalogue) membersAt(at time.Duration) []Place {
 	return slices.DeleteFunc(topo.All(), func(p Place) bool { return slices.Contains(absent, p.Name) })
 }
 
+// replacesFounders reports whether the given faults decommission all initial nodes.
+func (g *catalogue) replacesFounders() bool {
+	if g.Given == nil {
+		return false
+	}
+	left := names(g.Model.Topology.Nodes)
+	for _, f := range g.Given.Faults {
+		if f.Kind == Decommission {
+			left = without(left, f.Targets(g.Model.Topology))
+		}
+	}
+	return len(left) == 0
+}
+
 // amongMembers moves a fault that was drawn for the founders to the members at its time. Faults that
 // are close in time get the same substitutes, so that a pattern of several keeps its victim.
 func (g *catalogue) amongMembers(f Fault) Fault {
 	topo := g.Model.Topology
-	if !topo.declares(AddNode) || kinds[f.Kind].named {
+	if !topo.declares(AddNode) && !g.replacesFounders() || kinds[f.Kind].named {
 		return f
 	}
 	at := f.EarliestStart()

@@ -43,6 +43,8 @@ func (s *Scenario) validateApplication() (toml.Key, error) {
 		return toml.Key{"outside"}, errors.New("a recorded session cannot be replayed beside programs: remove outside")
 	case s.Pace.StopEarly:
 		return toml.Key{"pace", "stop-early"}, errors.New("the clients of programs cannot stop early: remove stop-early")
+	case s.Pace.ShortTail:
+		return toml.Key{"pace", "short-tail"}, errors.New("the clients of programs cannot stop early: remove short-tail")
 	case s.Vary.Tail:
 		return toml.Key{"vary", "tail"}, errors.New("the clients of programs cannot stop early: remove tail")
 	}

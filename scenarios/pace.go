@@ -18,8 +18,13 @@ type Variation struct {
 	spec.Variation
 	// Pace lets a seed draw Pace.Bursts and Pace.BurstSize.
 	Pace bool
-	// Tail lets a seed set Pace.StopEarly.
+	// Tail lets a seed set Pace.StopEarly and Pace.ShortTail.
 	Tail bool
+	// Start lets a seed keep drawn faults from the cluster's start, and with Window move the fault
+	// window to the first success.
+	Start bool
+	// Layout lets a seed draw many ranges, a small disk, or the replacement of all nodes.
+	Layout bool
 }
 
 // Pace is the [pace] section: the bursts of the clients, and when they stop.
@@ -32,12 +37,18 @@ type Pace struct {
 	Lull []Duration `toml:"lull,omitempty" effect:"event"`
 	// StopEarly stops the clients before the scenario's duration once recovery is proven.
 	StopEarly bool `toml:"stop-early,omitempty" effect:"event"`
+	// ShortTail stops the clients just after healing, and leaves the final reads to one of them. It
+	// also ends a run soon after a violated invariant.
+	ShortTail bool `toml:"short-tail,omitempty" effect:"event"`
 }
 
 const (
-	maxBurstSize = 10_000
+	maxBurstSize      = 10_000
+	minDrawnBurstSize = 8
 	// meanBurstGap is the mean time between the bursts that are not tied to a fault.
 	meanBurstGap = 1500 * time.Millisecond
+	// One seed in longTailEvery lets all clients work until recovery is proven.
+	longTailEvery = 16
 )
 
 var _ spec.Varier = (*section)(nil)
@@ -45,15 +56,16 @@ var _ spec.Varier = (*section)(nil)
 // Vary implements spec.Varier.
 func (c *section) Vary(rng *rand.Rand) {
 	v, p := c.Draws, c.pace()
-	c.Draws.Pace, c.Draws.Tail = false, false
+	c.Draws = draws{}
 	if rng == nil {
 		return
 	}
-	if size := 8 << rng.IntN(3); v.Pace && p.BurstSize == 0 {
+	if size := minDrawnBurstSize << rng.IntN(3); v.Pace && p.BurstSize == 0 {
 		p.BurstSize = size
 		c.Workload.Think *= Duration(1 + rng.IntN(3))
 	}
 	p.StopEarly = p.StopEarly || v.Tail
+	p.ShortTail = p.ShortTail || v.Tail && rng.IntN(longTailEvery) > 0
 	c.Pace = p.orNil()
 }
 
@@ -74,7 +86,7 @@ func (c *section) pace() (p Pace) {
 }
 
 func (p Pace) orNil() *Pace {
-	if len(p.Bursts)+len(p.Lull) == 0 && p.BurstSize == 0 && !p.StopEarly {
+	if len(p.Bursts)+len(p.Lull) == 0 && p.BurstSize == 0 && !p.StopEarly && !p.ShortTail {
 		return nil
 	}
 	return &p

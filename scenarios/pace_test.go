@@ -1,7 +1,6 @@
 package scenarios
 
 import (
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -10,7 +9,6 @@ import (
 	"simulacrum/checker"
 	"simulacrum/db/server"
 	"simulacrum/internal/soak"
-	"simulacrum/sim/env"
 )
 
 // A seed that draws a small cluster, bursts and an early stop records all that in its scenario.
@@ -33,7 +31,7 @@ func TestVariedRunIsPinned(t *testing.T) {
 		return res
 	}
 	res := run(s)
-	if len(res.Topology.Nodes) >= 9 || res.Duration >= time.Duration(s.Duration) || res.Duration < res.Healed+res.Lease {
+	if len(res.Topology.Nodes) >= 9 || res.Duration >= time.Duration(s.Duration) || res.Duration < res.Healed+shortTail {
 		t.Errorf("%d nodes; healed at %v, stopped at %v", len(res.Topology.Nodes), res.Healed, res.Duration)
 	}
 	if i := slices.IndexFunc(res.Verdicts, func(v checker.Verdict) bool { return v.Valid != checker.OK }); i >= 0 {
@@ -63,29 +61,10 @@ func TestPaceErrors(t *testing.T) {
 		{"[pace]\nburst-size = 2\n[workload]\nthink = \"0s\"", "never pause"},
 		{"[vary]\npace = true\n[workload]\nname = \"tpcc\"", "has no bursts"},
 		{"[vary]\nmin-nodes = -1", "min-nodes = -1"},
-		{"[vary]\nnodes = 3", "accepts min-nodes, min-clients, distances, window, choices, pace, tail"},
+		{"[vary]\nnodes = 3", "accepts min-nodes, min-clients, distances, window, dense, choices, pace, tail, start, layout"},
 	} {
 		if _, err := Parse("name = \"x\"\n" + c.text + topology); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q: got %v, want an error with %q", c.text, err, c.want)
 		}
-	}
-}
-
-// Short periods of idle messages are rare, but every order of magnitude is still drawn.
-func TestDrawIdlePeriod(t *testing.T) {
-	k := &env.Knob{Default: 1000, Min: 100, Max: 5000}
-	rng := rand.New(rand.NewPCG(1, 1))
-	short, minimal := 0, 0
-	for range 2000 {
-		v := drawIdlePeriod(rng, k)
-		if v < k.Default/2 {
-			short++
-		}
-		if v == k.Min {
-			minimal++
-		}
-	}
-	if short > 160 || minimal == 0 {
-		t.Errorf("of 2000 periods %d are short and %d minimal; want about 110 and some", short, minimal)
 	}
 }

@@ -54,9 +54,9 @@ func (r reporter) Summarize(out *runs.Result) {
 	out.Goals = append(out.Goals, r.goals...)
 	out.Doubts = append(out.Doubts, r.races.Doubts()...)
 	out.Warnings = append(out.Warnings, r.caveats...)
-	if r.faultsPrecedeFirstAnswer() {
-		out.Caveats = append(out.Caveats, startupCaveat)
-		out.Warnings = append(out.Warnings, startupCaveat)
+	if caveat := r.untestedFaults(out.Exposures); caveat != "" {
+		out.Caveats = append(out.Caveats, caveat)
+		out.Warnings = append(out.Warnings, caveat)
 	}
 	for _, c := range r.Costs() {
 		out.Messages = append(out.Messages, report.Cost(c))

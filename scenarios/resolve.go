@@ -113,13 +113,16 @@ func (s *Scenario) Resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 
 // resolve is Resolve for a complete and valid scenario.
 func (s *Scenario) resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (*Resolved, error) {
-	stopsEarly := s.Pace.StopEarly
+	written := s
 	c := s.Spec().Resolve(seed, namespace)
 	s = FromSpec(c.Scenario)
 	if s.SLO != nil { // objectives are shares of the whole duration
-		s.Pace.StopEarly = false
-		if stopsEarly {
+		s.Pace.StopEarly, s.Pace.ShortTail = false, false
+		if written.Pace.StopEarly {
 			c.Scenario.Warn("pace.stop-early has no effect with [slo], whose objectives cover the whole duration")
+		}
+		if written.Pace.ShortTail {
+			c.Scenario.Warn("pace.short-tail has no effect with [slo], whose objectives cover the whole duration")
 		}
 	}
 	if err := c.DrawKnobs(knobs, s.drawKnob); err != nil {
@@ -139,6 +142,7 @@ func (s *Scenario) resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 		Duration: c.Duration, Healed: c.Healed, Settle: c.Settle, Liveness: c.Liveness, Placement: time.Duration(s.Checks.Placement),
 	}
 	r.slowness(knobs)
+	r.drawStart(c, written.Vary)
 	r.Recovery = r.failoverTimers(knobs).recovery()
 	limit := r.offsetLimit(knobs)
 	warnOfLimitedSpread(c.Scenario, limit)
@@ -146,6 +150,9 @@ func (s *Scenario) resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	r.Offsets = c.Offsets
 	r.drawPlan(c, probes)
 	r.allowForEpochs(knobs)
+	if written.Pace.BurstSize == 0 && len(s.Pace.Lull) > 0 { // a long window has many bursts
+		s.Pace.BurstSize = min(s.Pace.BurstSize, minDrawnBurstSize)
+	}
 	if s.Pace.BurstSize > 0 && len(s.Pace.Bursts) == 0 {
 		s.Pace.Bursts = r.drawBursts(c.Stream("bursts"))
 	}
@@ -186,16 +193,6 @@ func drawRound(rng *rand.Rand, k *env.Knob) int64 {
 	return round
 }
 
-// drawIdlePeriod draws the period of messages that carry no news. DrawKnob puts a fifth of its
-// values near the minimum, where such messages are a third of a run's events, so three of four
-// values below half of the default are replaced by it.
-func drawIdlePeriod(rng *rand.Rand, k *env.Knob) int64 {
-	if v := spec.DrawKnob(rng, k); v >= k.Default/2 || rng.IntN(4) == 0 {
-		return v
-	}
-	return k.Default
-}
-
 // minDrawnBackoffLimit is the lowest limit of an exponential backoff that a seed draws.
 const minDrawnBackoffLimit = 100 * time.Millisecond
 
@@ -233,15 +230,13 @@ func (s *Scenario) drawKnob(rng *rand.Rand, k *env.Knob) int64 {
 		if !s.speaksSQL() && rng.IntN(3) == 0 {
 			return 1 + rng.Int64N(2)
 		}
-	case "rpc.ping_interval", "gossip.interval":
-		return drawIdlePeriod(rng, k)
 	case "allocator.interval", "consistency.interval", "replicagc.interval":
 		return drawRound(rng, k)
 	}
 	if v, ok := drawStorageKnob(rng, k); ok {
 		return v
 	}
-	return spec.DrawKnob(rng, k)
+	return drawByCost(rng, k)
 }
 
 // Knob is the value in force, or def if it was neither set nor drawn.

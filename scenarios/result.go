@@ -116,6 +116,9 @@ func (x *run) judgeDatabase(o *harness.Outcome, h *history.History) []checker.Ve
 	all := append(x.upgradeVerdicts(r), x.unprovoked(r))
 	r.Skewed = !nemesis.Happened(r.Faults).Budget(x.Model()).ClocksWithin
 	defer func() { r.cases = diagnosis.Cases(x.workload, o.Findings) }() // the workload's checks find them
+	if x.cutShort != nil {
+		all = append(all, *x.cutShort)
+	}
 	if o.Cut {
 		return slices.Concat(all, x.judgePrefix(r), x.judgeIsolation(r), x.judgeExcuses(r), x.realVerdicts())
 	}

@@ -44,7 +44,7 @@ func TestDeadlocksThatCannotLast(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.Knobs.Perturb = false
+		s.Knobs.Perturb, s.Vary.Dense = false, false
 		r, err := s.Resolve(1, server.Knobs(), server.Probes())
 		if err != nil {
 			t.Fatal(err)

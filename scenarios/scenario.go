@@ -224,6 +224,7 @@ func (s *Scenario) OneRegion(nodes int) *Scenario {
 	one.Topology = Topology{Ranges: s.Topology.Ranges, Replicas: replicas, Regions: []Region{{Name: "us-east", Zones: []string{"a"}, Nodes: nodes, Clients: 1}}}
 	one.Faults.Plan, one.Clocks.Offsets, one.Vary.Variation = []string{}, nil, spec.Variation{}
 	one.Network.RoundTrips, one.Faults.Original = nil, nil
+	one.Vary.Layout = false
 	return &one
 }
 

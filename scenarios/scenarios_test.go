@@ -36,6 +36,10 @@ var knobsOfTests = func() []*env.Knob {
 			texts += strings.ReplaceAll(s.String(), `\"`, `"`)
 		}
 	}
+	drawn := Default().Spec()
+	shortenTimers(drawn)
+	replaceAllNodes(drawn)
+	texts += drawn.String()
 	for _, k := range server.Knobs() {
 		if strings.Contains(texts, `"`+k.Name+`" =`) && !slices.ContainsFunc(knobs, func(o *env.Knob) bool { return o.Name == k.Name }) {
 			knobs = append(knobs, k)

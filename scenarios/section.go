@@ -42,10 +42,15 @@ type section struct {
 	Upgrade *Upgrade `toml:"upgrade"`
 	Races   *Races   `toml:"races,omitempty" effect:"event"`
 	Pace    *Pace    `toml:"pace,omitempty"` // nil if it has no keys, so that it is not printed
-	Draws   struct {
-		Pace bool `toml:"pace,omitempty"`
-		Tail bool `toml:"tail,omitempty"`
-	} `toml:"vary,omitempty"`
+	Draws   draws    `toml:"vary,omitempty"`
+}
+
+// draws are the database's keys of [vary]. They are documented in Variation.
+type draws struct {
+	Pace   bool `toml:"pace,omitempty"`
+	Tail   bool `toml:"tail,omitempty"`
+	Start  bool `toml:"start,omitempty"`
+	Layout bool `toml:"layout,omitempty"`
 }
 
 var (
@@ -62,7 +67,8 @@ func (s *Scenario) Spec() *spec.Scenario {
 	t.Survive, t.Home = s.Topology.Survive, s.Topology.Home
 	c.Placement, c.Invariants, c.Programs, c.Events = s.Checks.Placement, s.Checks.Invariants, s.Checks.Programs, s.Checks.Events
 	c.Always = s.Checks.Always
-	own.Pace, own.Draws.Pace, own.Draws.Tail = s.Pace.orNil(), s.Vary.Pace, s.Vary.Tail
+	own.Pace = s.Pace.orNil()
+	own.Draws = draws{Pace: s.Vary.Pace, Tail: s.Vary.Tail, Start: s.Vary.Start, Layout: s.Vary.Layout}
 	sections := []spec.Section{own}
 	if s.Application != nil {
 		sections = append(sections, s.Application)
@@ -88,7 +94,7 @@ func FromSpec(s *spec.Scenario) *Scenario {
 		},
 		Checks: Checks{Liveness: s.Checks.Liveness, Placement: c.Placement, Invariants: c.Invariants, Programs: c.Programs, Events: c.Events, Always: c.Always},
 		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO, Require: s.Require, Hardware: s.Hardware,
-		Pace: own.pace(), Vary: Variation{Variation: s.Vary, Pace: own.Draws.Pace, Tail: own.Draws.Tail},
+		Pace: own.pace(), Vary: Variation{Variation: s.Vary, Pace: own.Draws.Pace, Tail: own.Draws.Tail, Start: own.Draws.Start, Layout: own.Draws.Layout},
 		Application: spec.SectionOf[harness.Application](s), Warnings: s.Warnings, Origin: s.Origin, loaded: loadedFrom(s),
 	}
 }
@@ -157,7 +163,9 @@ func (c *section) KeepsKnob(name string) bool {
 // recorded session first connections and faults, then transactions.
 func (c *section) Shrink(try func(change func(*spec.Scenario)) bool) {
 	if p := c.pace(); p.BurstSize > 0 {
-		try(func(s *spec.Scenario) { spec.SectionOf[*section](s).Pace = Pace{StopEarly: p.StopEarly}.orNil() })
+		try(func(s *spec.Scenario) {
+			spec.SectionOf[*section](s).Pace = Pace{StopEarly: p.StopEarly, ShortTail: p.ShortTail}.orNil()
+		})
 	}
 	if c.Workload.Pgbench != nil {
 		shrinkScripts(try)

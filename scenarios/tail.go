@@ -1,12 +1,15 @@
 package scenarios
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/cluster"
 	"simulacrum/sim"
+	"simulacrum/simtest/harness"
 	"simulacrum/workloads"
 	"simulacrum/workloads/driver"
 )
@@ -16,14 +19,89 @@ const (
 	recoveryStep = time.Second
 	// maxOpenAge is the age at which an open operation may be stuck, and so prevents an early stop.
 	maxOpenAge = time.Second
+	// shortTail is how long clients work after healing with Pace.ShortTail.
+	shortTail = time.Second
+	// enoughSuccesses is the fewest with which such a run stops. With fewer, some check is often vacuous.
+	enoughSuccesses = 50
+	// aftermath is how long such a run continues after a violated invariant, so that the history
+	// shows what the clients saw of it.
+	aftermath = 10 * time.Second
 )
+
+// workUntilHealed lets the clients work until just after healing. The final reads then show whether
+// the cluster recovers. If an invariant is violated well before that, it cuts the run.
+func (x *run) workUntilHealed() {
+	end := sim.Time(min(x.Duration, x.Healed+shortTail))
+	x.life.While(end, func() bool { return x.watch == nil || !x.watch.Violated() })
+	if stop := x.sim.Now().Add(aftermath); stop < end && !x.life.Cut {
+		x.life.Advance(stop)
+		x.life.Cut = true
+		return
+	}
+	switch x.life.Advance(end); {
+	case x.life.Cut:
+	case successes(x.life.Recorder.History()) < enoughSuccesses:
+		x.workUntilRecovered()
+	default:
+		x.setTimes(x.Healed, time.Duration(end))
+	}
+}
+
+func successes(h *history.History) (n int) {
+	for i := range h.Ops {
+		if h.Ops[i].Outcome == history.OK {
+			n++
+		}
+	}
+	return n
+}
+
+// finalReaders returns one living client of each region. With Pace.ShortTail it returns only one of
+// them, which differs from seed to seed.
+func (x *run) finalReaders() (readers []*cluster.Session) {
+	region := ""
+	for _, p := range x.Topology.Clients {
+		if s := x.sessions[p.Name]; p.Region != region && s != nil && x.cluster.Alive(p.Name) {
+			region = p.Region
+			readers = append(readers, s)
+		}
+	}
+	if x.Scenario.Pace.ShortTail && len(readers) > 1 {
+		return readers[x.Seed%uint64(len(readers)):][:1]
+	}
+	return readers
+}
+
+// After its planned work, a run may execute settlingEvents, and settlingFactor times as many as before.
+const (
+	settlingEvents = 3_000_000
+	settlingFactor = 4
+)
+
+// limitEvents limits the rest of the run. The bounds of virtual time alone would let a cluster that
+// retries without pauses use minutes of processor time.
+func (x *run) limitEvents() {
+	if x.real == nil {
+		x.maxEvents = settlingEvents + (1+settlingFactor)*x.sim.Events()
+	}
+}
+
+// enforceEventLimit halts a run that has exceeded its limit.
+func (x *run) enforceEventLimit() {
+	if x.maxEvents == 0 || x.sim.Events() <= x.maxEvents || x.sim.Halted() {
+		return
+	}
+	x.cutShort = &checker.Verdict{Check: harness.LimitsCheck, Valid: checker.Unknown,
+		Summary: fmt.Sprintf("the cluster had not settled within the limit of %d events: look for a retry without a pause at the end of -trace", x.maxEvents)}
+	x.sim.Halt()
+}
 
 // workUntilRecovered lets the clients work until recovery is proven, at most for the duration. It
 // waits at least one lease duration after healing, since leases from before may still hide damage.
 // A run that has not recovered lasts as long as without Pace.StopEarly, and is judged the same way.
 func (x *run) workUntilRecovered() {
 	end := sim.Time(x.Duration)
-	for next := sim.Time(x.Healed + x.Lease); next < end; next = next.Add(recoveryStep) {
+	for next := max(x.sim.Now(), sim.Time(x.Healed+x.Lease)); next < end; next = next.Add(recoveryStep) {
 		if x.life.Advance(next); x.life.Cut {
 			return
 		}

@@ -2,10 +2,12 @@ package scenarios
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	runs "simulacrum/simtest/run"
 	"simulacrum/workloads/pgbench"
 )
 
@@ -52,7 +54,21 @@ func (x *run) judgeTimeouts(r *Result, all []checker.Verdict) {
 	}
 }
 
-const startupCaveat = "all faults ended before the first answer, so they tested only the start-up: start them later"
+const (
+	startupCaveat = "all faults ended before the first answer, so they tested only the start-up: start them later"
+	noWorkCaveat  = "no request succeeded under the faults of a run, so it counts for no failure in the analysis"
+)
+
+// untestedFaults returns a caveat if the run had faults, and none of them put any work at risk.
+func (r *Result) untestedFaults(exposures []runs.Exposure) string {
+	switch {
+	case r.faultsPrecedeFirstAnswer():
+		return startupCaveat
+	case r.Cut || len(exposures) == 0 || slices.ContainsFunc(exposures, func(x runs.Exposure) bool { return x.AtRisk }):
+		return ""
+	}
+	return noWorkCaveat
+}
 
 // faultsPrecedeFirstAnswer reports whether the run had faults, and all ended before any request was answered.
 func (r *Result) faultsPrecedeFirstAnswer() (found bool) {

@@ -46,7 +46,7 @@ func TestObjectives(t *testing.T) {
 		summary, warns  string
 	}{
 		{name: "the window covers the plan", keys: `faults.plan = ["at T+6s crash region:us-east-1 for 12s"]`, slo: `longest-outage = "11s"`,
-			exit: run.ExitLiveness, summary: "for all clients (objective: 11s)"},
+			exit: run.ExitLiveness, summary: "for all clients (objective: 11s)", warns: "no request succeeded under the faults"},
 		{name: "a written window cuts it", keys: `faults = { to = "8s", plan = ["at T+6s crash region:us-east-1 for 12s"] }`, slo: `longest-outage = "11s"`,
 			exit: run.ExitVacuous, summary: "longest outage", warns: "it lasts 2s instead of 12s"},
 		{name: "the boot is no outage", slo: `availability = "100%"`, summary: "also met for each of us-east-1, us-east-2"},

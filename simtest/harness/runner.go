@@ -254,7 +254,8 @@ func countMissing(original, replacement *nemesis.Plan) (n int) {
 }
 
 // adoptSeedsPlan gives s the faults that the request's run has without -plan, so that the replay of a
-// plan.txt cuts the same ones short. If text has faults that the seed drew, s also gets their window.
+// plan.txt cuts the same ones short. If text has faults that the seed drew, s gets all draws of that
+// run, since those faults need its window, nodes and ranges.
 func adoptSeedsPlan(s, original *spec.Scenario, system System, q run.Request, text string) {
 	if q.Duration > 0 {
 		original.SetDuration(q.Duration)
@@ -269,13 +270,10 @@ func adoptSeedsPlan(s, original *spec.Scenario, system System, q run.Request, te
 		return
 	}
 	s.Faults.Plan = spec.PlanLines(setup.Plan)
-	// An earlier release may have stored only the storm with which a lasting plan begins.
-	needsWindow := func(f nemesis.Fault) bool {
-		isOfStorm := setup.Shape != nemesis.OneAtATime && f.At.T < time.Duration(s.Faults.To)
-		return f.Drawn && !isOfStorm && strings.Contains(text, f.String())
-	}
-	if slices.ContainsFunc(setup.Plan.Faults, needsWindow) {
-		s.ExtendWindow(setup.Shape, setup.Healed)
+	isInText := func(f nemesis.Fault) bool { return f.Drawn && strings.Contains(text, f.String()) }
+	if slices.ContainsFunc(setup.Plan.Faults, isInText) {
+		*s = *setup.Pinned()
+		s.Seed = original.Seed
 	}
 }
 

@@ -61,7 +61,7 @@ func (s *Scenario) Resolve(seed uint64, namespace string) *Resolved {
 	if s.Vary != (Variation{Window: extendsWindow}) {
 		salt = s.Name + "/"
 	}
-	s, choices := s.varied(stream(seed, namespace, salt+"vary"))
+	s, choices := s.varied(stream(seed, namespace, salt+"vary"), drawShapeLot(seed, namespace, salt) >= firstDenseLot)
 	r := &Resolved{
 		Scenario: s, Seed: seed, Namespace: namespace, salt: salt, extendsWindow: extendsWindow, Topology: s.Places(), Plan: s.Plan(), Choices: choices,
 		MaxOffset: time.Duration(s.Clocks.MaxOffset), Offsets: s.offsets(), Decode: s.Network.Decode,

@@ -13,6 +13,19 @@ import (
 // failoversPerWindow is how many failover bounds must fit into a fault window for seeds to draw all shapes.
 const failoversPerWindow = 4
 
+// Each seed draws one of shapeLots. The first lots are those of nemesis.OneAtATime. Dense seeds
+// replace only storms, so that a sweep judges as many failovers with them as without.
+const (
+	firstLastingLot = 7
+	firstStormLot   = 10
+	firstDenseLot   = 13
+	shapeLots       = 20
+)
+
+func drawShapeLot(seed uint64, namespace, salt string) int {
+	return stream(seed, namespace, salt+"shape").IntN(shapeLots)
+}
+
 // drawShape returns the shape of the run's plan. Half of the seeds draw a storm, and so do all whose
 // window neither holds the other shapes nor may grow.
 func (r *Resolved) drawShape(b nemesis.Bounds) nemesis.PlanShape {
@@ -30,10 +43,10 @@ func (r *Resolved) drawShape(b nemesis.Bounds) nemesis.PlanShape {
 	if !fits || f.Races > 0 || upgrades {
 		return nemesis.Storm
 	}
-	switch n := r.Stream(r.salt + "shape").IntN(20); {
-	case n < 7:
+	switch lot := drawShapeLot(r.Seed, r.Namespace, r.salt); {
+	case lot < firstLastingLot:
 		return nemesis.OneAtATime
-	case n < 10:
+	case lot < firstStormLot:
 		return nemesis.Lasting
 	}
 	return nemesis.Storm

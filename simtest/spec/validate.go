@@ -140,7 +140,7 @@ func (s *Scenario) validateFaults() (toml.Key, error) {
 		return toml.Key{"faults", "kinds"}, err
 	}
 	switch {
-	case f.Strength < 1 || f.Strength > 5:
+	case f.Strength < 1 || f.Strength > maxStrength:
 		return toml.Key{"faults", "strength"}, fmt.Errorf("strength = %d: use 1 (few faults) to 5 (many)", f.Strength)
 	case f.MinAvailable > Whole:
 		return toml.Key{"faults", "min-available"}, fmt.Errorf(`min-available = %q: use at most "100%%"`, f.MinAvailable)

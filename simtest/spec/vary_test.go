@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 )
 
@@ -42,15 +43,68 @@ func TestVariationDrawsMostlySmallClusters(t *testing.T) {
 			continue
 		}
 		trips := *drawn.Network.RoundTrips
-		if len(trips) != 3 || trips["west | east"] != Duration(time.Second) || trips["east|north"] > Duration(maxNearRTT) || len(r.Topology.Clients) > 2+maxExtraClients {
+		if len(trips) != 3 || trips["west | east"] != Duration(time.Second) || trips["east|north"] > Duration(farRegions.max) || len(r.Topology.Clients) > 2+maxExtraClients {
 			t.Fatalf("seed %d:\n%s", seed, drawn)
 		}
 	}
-	if got := slices.Sorted(maps.Keys(sizes)); !slices.Equal(got, []int{3, 4, 5, 6, 12}) || sizes[3] < 150 || sizes[12] < 30 {
+	if got := slices.Sorted(maps.Keys(sizes)); !slices.Equal(got, []int{3, 4, 5, 6, 12}) || sizes[3] < 150 || sizes[12] < 8 || sizes[12] > 25 {
 		t.Errorf("runs by number of nodes: %v", sizes)
 	}
 	if s.String() != written {
 		t.Errorf("Resolve changed its scenario:\n%s", s)
+	}
+}
+
+func TestSomeSmallClustersAreFarApart(t *testing.T) {
+	s, far := variedScenario(), 0
+	for seed := range uint64(200) {
+		if (*s.Resolve(seed, "test").Scenario.Network.RoundTrips)["east|north"] > Duration(nearRegions.max) {
+			far++
+		}
+	}
+	if far < 10 || far > 40 {
+		t.Errorf("%d of 200 seeds drew far regions, want about 24", far)
+	}
+}
+
+// Dense seeds take the place of storms, and leave the seeds that judge failovers as they are.
+func TestDenseSeedsAreStorms(t *testing.T) {
+	s := variedScenario()
+	s.Vary.Dense, s.Vary.Window, s.Faults.Families = true, true, []string{"process"}
+	dense := 0
+	for seed := range uint64(200) {
+		r := s.Resolve(seed, "test")
+		if r.Scenario.Faults.Strength != maxStrength {
+			continue
+		}
+		dense++
+		shape := r.drawShape(r.CompleteBounds(nemesis.Bounds{Failover: time.Second}))
+		trip := (*r.Scenario.Network.RoundTrips)["east|north"]
+		if shape != nemesis.Storm || len(r.Topology.Nodes) != 3 || trip > Duration(nearRegions.max) {
+			t.Fatalf("seed %d has the shape %s:\n%s", seed, shape, r.Scenario)
+		}
+	}
+	if dense < 50 || dense > 90 {
+		t.Errorf("%d of 200 seeds are dense, want about a third", dense)
+	}
+}
+
+func TestOpenWindowAt(t *testing.T) {
+	for _, c := range []struct {
+		plan     []string
+		from, to time.Duration
+	}{
+		{nil, 2 * time.Second, 22 * time.Second},
+		{nil, 15 * time.Second, 35 * time.Second},
+		{[]string{"at T+29s crash n1"}, 2 * time.Second, 30 * time.Second},
+		{[]string{"at T+29s crash n1"}, 15 * time.Second, 35 * time.Second},
+	} {
+		s := variedScenario()
+		s.Faults.From, s.Faults.To, s.Faults.Plan = Duration(10*time.Second), Duration(30*time.Second), c.plan
+		s.OpenWindowAt(c.from)
+		if f := s.Faults; f.From != Duration(c.from) || f.To != Duration(c.to) || s.Duration != f.To+Duration(30*time.Second) {
+			t.Errorf("plan %q, opened at %v: the window is %s to %s of %s", c.plan, c.from, f.From, f.To, s.Duration)
+		}
 	}
 }
 

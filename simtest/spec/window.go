@@ -116,6 +116,18 @@ func (s *Scenario) SetDuration(d time.Duration) (movedFaults bool) {
 	return true
 }
 
+// OpenWindowAt moves the fault window to another start, and the end of the run with it. A window with
+// written faults does not end earlier than before.
+func (s *Scenario) OpenWindowAt(from time.Duration) {
+	shift := Duration(from) - s.Faults.From
+	s.Faults.From += shift
+	if len(s.Faults.Plan) > 0 {
+		shift = max(0, shift)
+	}
+	s.Faults.To += shift
+	s.Duration += shift
+}
+
 // WaiveCutFaults marks the faults that the window cuts short as drawn. It is for callers that shorten
 // a run on request: a run still warns of such a fault, but is not vacuous for it.
 func (s *Scenario) WaiveCutFaults() {
