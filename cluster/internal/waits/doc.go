@@ -13,6 +13,7 @@
 //	outages.go     crashed, paused, drained and partitioned nodes
 //	bounds.go      derives the allowed times from the knobs
 //	model.go       decides whether a wait has a reason
+//	locktimeout.go decides when the timer of lock_timeout may start again
 //	lockhistory.go judges the victims of deadlocks, and the order of grants
 //	roundtrips.go  counts the round trips of batches that span ranges
 //

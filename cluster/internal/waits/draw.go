@@ -3,6 +3,7 @@ package waits
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"simulacrum/db/kv"
@@ -143,7 +144,7 @@ func (x *Test) drawQueue(scale time.Duration) {
 		if i == 0 {
 			st.pause = scale*3/4 + x.uniform(scale/4)
 		} else if x.chance(40) {
-			s.lockTimeout = x.timeout(scale) + (scale / 8).Truncate(time.Millisecond)
+			x.setLockTimeout(s, x.timeout(scale)+(scale/8).Truncate(time.Millisecond))
 		}
 		s.steps = []step{st}
 	}
@@ -229,6 +230,7 @@ func (x *Test) configureKV(s *session, scale time.Duration) {
 	}
 }
 
+// configureSQL draws the level, the ending and at most one time-out of a SQL session.
 func (x *Test) configureSQL(s *session, scale time.Duration) {
 	s.level, s.ending = serializable, oneOf(x, commit, commit, commit, rollback, disconnect, autocommit)
 	if x.WeakLevels {
@@ -239,7 +241,7 @@ func (x *Test) configureSQL(s *session, scale time.Duration) {
 	}
 	switch x.rng.IntN(10) {
 	case 0, 1, 2:
-		s.lockTimeout = x.timeout(scale)
+		x.setLockTimeout(s, x.timeout(scale))
 	case 3:
 		s.statementTimeout = x.timeout(scale)
 	case 4:
@@ -280,6 +282,14 @@ func (x *Test) drawInspection() {
 // timeout draws a time-out in whole milliseconds that a call without a wait does not reach.
 func (x *Test) timeout(scale time.Duration) time.Duration {
 	return (x.prompt + x.commitWait + x.uniform(scale/2)).Truncate(time.Millisecond)
+}
+
+// setLockTimeout gives s the least lock_timeout from d on that no other session of the round has.
+func (x *Test) setLockTimeout(s *session, d time.Duration) {
+	for slices.ContainsFunc(x.sessions, func(other *session) bool { return other.lockTimeout == d }) {
+		d += time.Millisecond
+	}
+	s.lockTimeout = d
 }
 
 func (x *Test) drawNode() kv.NodeID { return kv.NodeID(1 + x.rng.IntN(len(x.nodes))) }

@@ -135,7 +135,7 @@ func (x *Test) interceptTransports() {
 	}
 }
 
-// Send implements kvclient.Transport. It may inject a fault, and reports the outcome to the model.
+// Send implements kvclient.Transport. It may inject a fault, and tells the model the outcome and the sender.
 func (tr transport) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout time.Duration) (*kv.BatchResponse, error) {
 	x := tr.x
 	if x.trips.covers(ba) {
@@ -153,6 +153,7 @@ func (tr transport) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout 
 		_ = t.Sleep(pollInterval)
 	}
 	x.bypassesLease = x.bypassesLease || locksVersion(ba)
+	sender := x.senderOf(ba)
 	x.stallSchemaChange(t, ba)
 	switch m := x.drawRequestFault(ba); m {
 	case dropMessage, failAttempt:
@@ -164,12 +165,12 @@ func (tr transport) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout 
 	}
 	sent := x.sim.Now()
 	br, err := tr.Transport.Send(t, to, ba, timeout)
-	if err == nil && br.Err != nil && ba.LockTimeout > 0 {
-		x.noteInterruptedWait(period{sent, x.sim.Now()}, ba.LockTimeout, br.Err)
+	if err == nil && br.Err != nil && sender != nil {
+		x.noteInterruptedWait(sender, period{sent, x.sim.Now()}, ba.LockTimeout, br.Err)
 	}
 	if err == nil && br.Err == nil {
-		if x.WeakLevels && ba.LockTimeout > 0 && ba.ReadsOnly() && !ba.Locks() {
-			x.noteAnsweredRead(period{sent, x.sim.Now()}, ba.LockTimeout)
+		if x.WeakLevels && sender != nil && ba.ReadsOnly() && !ba.Locks() {
+			x.noteAnsweredRead(sender, period{sent, x.sim.Now()})
 		}
 		x.watchCatalog(ba, br)
 		x.watchTimestamp(br.Txn, tr.clock)

@@ -21,9 +21,13 @@ type call struct {
 
 // sessionState is what the model knows about a session.
 type sessionState struct {
-	name string
-	// Time-outs of the session's lock requests; 0 if there is none.
+	name  string
+	level string // of a SQL session; "" for a key-value session
+	// Time-outs of the session's lock requests; 0 if there is none. No two sessions of a round have the
+	// same lockTimeout, so that it identifies their requests.
 	lockTimeout, statementTimeout time.Duration
+	// txn is the latest transaction that has sent a request with lockTimeout.
+	txn kv.TxnID
 	// deadlockTimeout delays its first search for a deadlock; 0 for the default.
 	deadlockTimeout time.Duration
 	// held are the claims of the calls that have returned. They stay after the session's end, when
@@ -77,6 +81,10 @@ type model struct {
 	stalled bool
 	// bypassesLease is set once a transaction may depend on the catalog's version itself, and so may wait
 	// for a stalled change. It has renewed its snapshot, or has locked the version to commit without a lease.
+	//
+	// This allowance has no source in either manual, and docs/sql.md lists only its cause: a transaction
+	// that begins with a lock sees what the previous holder has committed. CockroachDB's "Online Schema
+	// Changes" promises that queries do not wait. In PostgreSQL they do, but only for the changed table.
 	bypassesLease bool
 }
 
@@ -212,42 +220,6 @@ func (m *model) noteLeadership(now sim.Time, leaseholdersLead bool) {
 	if !leaseholdersLead && now <= m.leasesLedAt.Add(m.election) {
 		m.recoveredAt = max(m.recoveredAt, now.Add(pollInterval))
 	}
-}
-
-// noteInterruptedWait records that an attempt with a lock timeout has failed with err. The replica
-// keeps the timer, so it may start again when the gateway resends the request.
-func (m *model) noteInterruptedWait(attempt period, lockTimeout time.Duration, err *kv.Error) {
-	// A split, merge or lease transfer redirects the waiters, also if the database began it by itself.
-	// An immediate refusal is due to a stale cache, and interrupts no wait.
-	redirected := err.Refused() && attempt.to.Sub(attempt.from) > resolveTime
-	for _, p := range m.states {
-		// At a batch's deadline, the gateway does not know how long it has waited for the current lock. It
-		// deducts the elapsed time only from a time-out that might otherwise never expire.
-		resentInFull := err.Kind == kv.Timeout && p.lockTimeout == lockTimeout && 2*lockTimeout <= batchDeadlineFactor*m.request
-		if p.mayHaveSent(attempt, lockTimeout) && (redirected || resentInFull) {
-			p.pending.timerRestartedAt = attempt.to
-		}
-	}
-}
-
-// noteAnsweredRead records that a read with a lock timeout has succeeded. Among weak levels, a
-// serializable statement reads a row before it locks it. A weak reader can end the wait of that
-// read by pushing the writer, and the lock request then has a timer of its own.
-func (m *model) noteAnsweredRead(attempt period, lockTimeout time.Duration) {
-	if attempt.to.Sub(attempt.from) <= resolveTime {
-		return
-	}
-	for _, p := range m.states {
-		if p.mayHaveSent(attempt, lockTimeout) {
-			p.pending.timerRestartedAt = attempt.to
-		}
-	}
-}
-
-// mayHaveSent reports whether an attempt may belong to the pending call of p. A resent request may
-// carry only the remainder of its session's time-out.
-func (p *sessionState) mayHaveSent(attempt period, lockTimeout time.Duration) bool {
-	return p.pending != nil && p.pending.began <= attempt.from && p.lockTimeout >= lockTimeout
 }
 
 // hasRival reports whether another session has asked for a lock that conflicts with the pending call of p.

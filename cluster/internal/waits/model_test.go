@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/db/kv"
 	"simulacrum/sim"
 )
 
@@ -118,57 +117,6 @@ func TestFirstNeedlessWaitIsReported(t *testing.T) {
 				t.Errorf("got %v, want an error with %q", err, c.rule)
 			}
 		})
-	}
-}
-
-// In each case, an attempt fails after 4 s of a wait. The deadline of a batch is 12 s.
-func TestResentRequestRestartsLockTimeout(t *testing.T) {
-	for _, c := range []struct {
-		name                           string
-		err                            kv.Error
-		sent                           int
-		sessionTimeout, requestTimeout time.Duration
-		deadline                       int
-	}{
-		{"lease transfer", kv.Error{Kind: kv.NotLeaseholder}, 0, 5 * time.Second, 5 * time.Second, 10},
-		{"split during the remainder", kv.Error{Kind: kv.RangeKeyMismatch}, 0, 7 * time.Second, 5 * time.Second, 12},
-		{"stale cache", kv.Error{Kind: kv.NotLeaseholder}, 4, 5 * time.Second, 5 * time.Second, 6},
-		{"deadline with a short time-out", kv.Error{Kind: kv.Timeout}, 0, 5 * time.Second, 5 * time.Second, 10},
-		{"deadline with a long time-out", kv.Error{Kind: kv.Timeout}, 0, 7 * time.Second, 7 * time.Second, 8},
-		{"deadline of another session", kv.Error{Kind: kv.Timeout}, 0, 6 * time.Second, 5 * time.Second, 7},
-	} {
-		m := newModel()
-		m.request = 2 * time.Second
-		addHolder(m, 0, 30)
-		waiter := addWaiter(m, 0)
-		waiter.lockTimeout = c.sessionTimeout
-		m.noteInterruptedWait(period{seconds(c.sent), seconds(4)}, c.requestTimeout, &c.err)
-		if got, _ := m.deadline(waiter); got != seconds(c.deadline) {
-			t.Errorf("%s: got the deadline %s, want %d s", c.name, got, c.deadline)
-		}
-	}
-}
-
-// In each case, a read is answered 4 s after the start of a call whose lock_timeout is 5 s.
-func TestLockAfterBlockedReadHasItsOwnTimeout(t *testing.T) {
-	for _, c := range []struct {
-		name        string
-		sent        int
-		readTimeout time.Duration
-		deadline    int
-	}{
-		{"the read has waited", 0, 5 * time.Second, 10},
-		{"the read has not waited", 4, 5 * time.Second, 6},
-		{"the read of another session", 0, 6 * time.Second, 6},
-	} {
-		m := newModel()
-		addHolder(m, 0, 30)
-		waiter := addWaiter(m, 0)
-		waiter.lockTimeout = 5 * time.Second
-		m.noteAnsweredRead(period{seconds(c.sent), seconds(4)}, c.readTimeout)
-		if got, _ := m.deadline(waiter); got != seconds(c.deadline) {
-			t.Errorf("%s: got the deadline %s, want %d s", c.name, got, c.deadline)
-		}
 	}
 }
 

@@ -42,7 +42,6 @@ type session struct {
 	sessionState
 	client  string // "" if it runs in its gateway's process
 	gateway kv.NodeID
-	level   string // of a SQL session; "" for a key-value session
 	// idleTimeout is the pause after which the gateway ends the transaction; 0 if it does not.
 	idleTimeout time.Duration
 	steps       []step
