@@ -58,6 +58,11 @@ func Add(e *ddl.Statement, t *catalog.Table, c *tree.AddColumn) error {
 			return err
 		}
 	}
+	if col.OnUpdate != "" {
+		if err := validate.OnUpdate(e, t); err != nil {
+			return err
+		}
+	}
 	// A domain may reject even NULL, which only a rewrite of all rows checks.
 	if e.Job != nil && col.Type.DomainID != 0 {
 		return ddl.ErrWhole

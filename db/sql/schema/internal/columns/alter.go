@@ -60,7 +60,7 @@ func Alter(e *ddl.Statement, t *catalog.Table, c *tree.AlterColumn) error {
 		col.Sequences = slices.Clone(col.Owns)
 	case "SET ON UPDATE":
 		col.OnUpdate = tree.String(c.Value)
-		return validate.Expressions(e, t)
+		return validate.OnUpdate(e, t)
 	case "DROP ON UPDATE":
 		col.OnUpdate = ""
 	case "SET NOT NULL":

@@ -81,6 +81,9 @@ func Create(e *ddl.Statement, s *tree.CreateTable) (*catalog.Table, error) {
 	if err := validate.Expressions(e, t); err != nil {
 		return nil, err
 	}
+	if err := validate.OnUpdate(e, t); err != nil {
+		return nil, err
+	}
 	return t, partitions.SaveNewTable(e, t, s)
 }
 

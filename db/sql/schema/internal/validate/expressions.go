@@ -1,8 +1,10 @@
 package validate
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
@@ -57,6 +59,24 @@ func Expressions(e *ddl.Statement, t *catalog.Table) error {
 	}
 	// Planning an INSERT compiles all other stored expressions.
 	return e.Runner.Prepare(fmt.Sprintf("INSERT INTO [%d AS t] DEFAULT VALUES", t.ID))
+}
+
+// OnUpdate returns an error if an ON UPDATE expression of t does not compile. If there is one, it
+// previews t.
+func OnUpdate(e *ddl.Statement, t *catalog.Table) error {
+	if !slices.ContainsFunc(t.Columns, func(c catalog.Column) bool { return c.OnUpdate != "" }) {
+		return nil
+	}
+	// Such an expression follows the rules of a default, so it is checked in the place of one.
+	asDefaults := *t
+	asDefaults.Columns = slices.Clone(t.Columns)
+	for i, c := range t.Columns {
+		asDefaults.Columns[i].Default = cmp.Or(c.OnUpdate, c.Default)
+	}
+	if err := Expressions(e, &asDefaults); err != nil {
+		return err
+	}
+	return e.Preview(t)
 }
 
 // Predicate returns an error if the condition of a partial index or unique constraint of t does not
