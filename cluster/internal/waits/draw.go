@@ -37,8 +37,10 @@ func (x *Test) drawRound() {
 		if x.chance(40) {
 			x.scriptChanges(x.sessions[len(x.sessions)-1], "t1", oneOf(x, (*Test).jobChange, (*Test).atomicChange))
 		}
-	case n < 24:
+	case n < 23:
 		scale = x.drawCycle()
+	case n < 24:
+		scale = x.drawCycleThroughStatistics()
 	case n < 28:
 		scale, outagePercent = x.drawSchemaChanges(), 25
 	case n < 31:
@@ -160,10 +162,7 @@ func (x *Test) drawCycle() (scale time.Duration) {
 	}
 	for i, client := range x.Clients[:min(oneOf(x, 2, 3), len(x.Clients))] {
 		s := x.addSession(x.duration(scale/4), client)
-		x.configureSQL(s, scale)
-		// A time-out would hide a deadlock that the database does not detect.
-		s.lockTimeout, s.statementTimeout, s.idleTimeout = 0, 0, 0
-		s.ending = oneOf(x, commit, rollback)
+		x.configureForDeadlock(s, scale)
 		first, second := i%2, 1-i%2
 		closing := objects[second]
 		if i == 0 && x.chance(50) {
@@ -172,6 +171,37 @@ func (x *Test) drawCycle() (scale time.Duration) {
 		s.steps = []step{{objects[first](x, s, first), scale/2 + x.uniform(scale/2)}, {operation: closing(x, s, second)}}
 	}
 	return scale
+}
+
+// drawCycleThroughStatistics draws a deadlock with an edge that the database cannot see: historical
+// statistics read their table in a transaction of their own. One session writes a row of that table,
+// and then wants a lock that the other holds. That lock can be of any kind. drawCycle seldom closes
+// such a cycle, because its operations need not conflict.
+func (x *Test) drawCycleThroughStatistics() (scale time.Duration) {
+	scale = time.Second
+	holder := x.addSession(0, x.Clients[0])
+	writer := x.addSession(x.duration(scale/4), x.Clients[1])
+	x.configureForDeadlock(holder, scale)
+	x.configureForDeadlock(writer, scale)
+	// Object 0 would be the table that the writer has already locked.
+	const object = 1
+	lock := oneOf(x, (*Test).rowOperation, (*Test).tableOperation, (*Test).advisoryOperation)
+	var held, wanted operation
+	for wanted.noWait || !conflict(held.claims, wanted.claims) {
+		held, wanted = lock(x, holder, object), lock(x, writer, object)
+	}
+	// The pause is longer than the age of historical statistics, so that they meet the written row.
+	holder.steps = []step{{held, maxStatisticsAge + scale/2}, {operation: x.historicalStatistics()}}
+	writer.steps = []step{{x.insert("t0"), scale/4 + x.uniform(2*scale)}, {operation: wanted}}
+	return scale
+}
+
+// configureForDeadlock configures a SQL transaction without time-outs, which would hide a deadlock that
+// the database does not detect.
+func (x *Test) configureForDeadlock(s *session, scale time.Duration) {
+	x.configureSQL(s, scale)
+	s.lockTimeout, s.statementTimeout, s.idleTimeout = 0, 0, 0
+	s.ending = oneOf(x, commit, rollback)
 }
 
 // drawLockGraph draws transactions whose requests for table and advisory locks a lockHistory judges.
@@ -284,7 +314,7 @@ func (x *Test) timeout(scale time.Duration) time.Duration {
 	return (x.prompt + x.commitWait + x.uniform(scale/2)).Truncate(time.Millisecond)
 }
 
-// setLockTimeout gives s the least lock_timeout from d on that no other session of the round has.
+// setLockTimeout sets the lock_timeout of s to d, or to a little more if another session has that value.
 func (x *Test) setLockTimeout(s *session, d time.Duration) {
 	for slices.ContainsFunc(x.sessions, func(other *session) bool { return other.lockTimeout == d }) {
 		d += time.Millisecond

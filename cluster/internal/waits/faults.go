@@ -135,7 +135,7 @@ func (x *Test) interceptTransports() {
 	}
 }
 
-// Send implements kvclient.Transport. It may inject a fault, and tells the model the outcome and the sender.
+// Send implements kvclient.Transport. It may inject a fault, and reports the outcome to the model.
 func (tr transport) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout time.Duration) (*kv.BatchResponse, error) {
 	x := tr.x
 	if x.trips.covers(ba) {

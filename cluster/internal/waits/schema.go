@@ -78,12 +78,20 @@ func (x *Test) atomicChange(string) (do, undo operation) {
 	return blockingChange("ALTER TABLE $t ALTER v SET DEFAULT 0"), blockingChange("ALTER TABLE $t ALTER v DROP DEFAULT")
 }
 
+// maxStatisticsAge limits how far in the past historical statistics read.
+const maxStatisticsAge = time.Second
+
 // statisticsOperation draws a statement that reads all rows of t0, and writes to the catalog.
 func (x *Test) statisticsOperation(*session, int) operation {
 	if x.chance(50) {
 		return blockingChange("ANALYZE t0")
 	}
-	op := blockingChange(fmt.Sprintf("CREATE STATISTICS s FROM t0 AS OF SYSTEM TIME '-%dms'", 1+x.duration(time.Second).Milliseconds()))
+	return x.historicalStatistics()
+}
+
+// historicalStatistics draws a statement that reads t0 in the past, in a transaction of its own.
+func (x *Test) historicalStatistics() operation {
+	op := blockingChange(fmt.Sprintf("CREATE STATISTICS s FROM t0 AS OF SYSTEM TIME '-%dms'", 1+x.duration(maxStatisticsAge).Milliseconds()))
 	op.mayGiveUp = true
 	return op
 }
