@@ -9,7 +9,7 @@
 // Generator.Next draws independent changes. A Trial aims a chain of them at one column, and counts
 // the combinations. A rewrite trial (Generator.RewriteTrial) runs several jobs on a table of six
 // rows. Before each step, its writes make rows collide, cross the backfill and return, and other
-// changes aim at the same column. A Pair has no such writes, so that a run can try many combinations
+// changes aim at the same column. A Pair keeps no such writes, so that a run can try many combinations
 // of a job and a second change.
 //
 // The reference has no regions and no placement. Changes of localities, regions, zones and ranges

@@ -15,12 +15,14 @@ import (
 // runs as a job, and its rivals run between two of its steps.
 //
 // There are hundreds of such combinations, so a Pair must be cheap. Its table has only what the job
-// needs, and no client writes during the job.
+// needs, and no write during the job takes effect.
 type Pair struct {
 	*Trial
 	visits *space.Counter
 	first  pairKind
 	rivals []pairKind // that have not run yet, in random order
+	// redundant is set if the table must have two indexes that enforce the same rule.
+	redundant bool
 	// Accepts is the number of rivals that should succeed.
 	Accepts int
 }
@@ -43,6 +45,13 @@ func (r *rewrite) isNullable() bool { return !r.column.NotNull }
 func (r *rewrite) isIndexed() bool  { return len(r.table.Indexes) > 0 }
 func (r *rewrite) isUnique() bool   { return r.inUniqueKey(r.column, false) }
 
+// hasRedundantKeys reports whether two indexes make the column unique, of which only one stores
+// another column. Each of indexRemovals can then remove one of them.
+func (r *rewrite) hasRedundantKeys() bool {
+	unique := lists.Filter(r.table.Indexes, func(x *smith.Index) bool { return x.Unique })
+	return len(unique) == 2 && len(unique[0].Storing) != len(unique[1].Storing)
+}
+
 // removals returns the changes that drop the column, or something that uses it.
 func removals() []pairKind {
 	return []pairKind{
@@ -50,6 +59,14 @@ func removals() []pairKind {
 		{"drop index", (*rewrite).dropIndex, (*rewrite).isIndexed},
 		{"drop a stored column", (*rewrite).dropStoredColumn, nil},
 		{"remove a referenced key", (*rewrite).removeReferencedKey, nil},
+	}
+}
+
+// indexRemovals returns changes that together remove all indexes of a table with redundant keys.
+func indexRemovals() []pairKind {
+	return []pairKind{
+		{"drop index", (*rewrite).dropIndexWithoutValues, nil},
+		{"drop a stored column", (*rewrite).dropStoredColumn, nil},
 	}
 }
 
@@ -95,6 +112,11 @@ func additions() []pairKind {
 	return all
 }
 
+// objectAdditions returns the additions whose object is neither an index, a constraint nor a column.
+func objectAdditions() []pairKind {
+	return lists.Filter(additions(), func(k pairKind) bool { return slices.Contains(withoutJob(), strings.TrimPrefix(k.name, "add ")) })
+}
+
 // foreignKeyJobs returns the foreign keys of rewrite trials. Unlike those of additions, they have both
 // tables in the model, so that rivals can change either.
 func foreignKeyJobs() []pairKind {
@@ -130,8 +152,17 @@ func (g *Generator) pairPlans() (plans []Pair) {
 		add(addingJobs, slices.Concat(alterations(), descriptorEdits()), 5)
 		add(alterations(), removals(), 1)
 	}
-	for range 4 { // an alteration survives almost no addition
+	for range 3 { // an alteration survives almost no addition
 		add(alterations(), additions(), 1)
+	}
+	add(alterations(), objectAdditions(), 1)
+	// An alteration copies the indexes. The copies must enforce a rule until its last index is gone.
+	first := len(plans)
+	for range 2 {
+		add(alterations(), indexRemovals(), 2)
+	}
+	for i := first; i < len(plans); i++ {
+		plans[i].redundant = true
 	}
 	return plans
 }
@@ -143,7 +174,7 @@ func (g *Generator) PairNumber(n uint64, spaces *space.Set) *Pair {
 	perRound := uint64(len(plans))
 	order := rand.New(rand.NewPCG(n/perRound, 0)).Perm(len(plans))
 	p := &plans[order[n%perRound]]
-	p.draw(g, spaces, p.first.isJob)
+	p.draw(g, spaces, func(r *rewrite) bool { return p.first.isJob(r) && (!p.redundant || r.hasRedundantKeys()) })
 	return p
 }
 
@@ -226,6 +257,18 @@ func (p *Pair) insert() serial.Statement {
 	return w.insert("INSERT", w.newRow()).statement()
 }
 
+// DuplicateInsert returns an insert of two rows that agree in the column, or nil if the pair has no
+// redundant keys. It shows whether the column is still unique. The caller must roll it back.
+func (p *Pair) DuplicateInsert() *serial.Statement {
+	if !p.redundant {
+		return nil
+	}
+	w := p.rewrite.newCollider([]*Change{p.rewrite.job})
+	shared := assign(p.column, untyped(candidateValues))
+	s := w.insert("INSERT", w.newRow().with(shared), w.newRow().with(shared)).statement()
+	return &s
+}
+
 // Audit writes and reads the table, and compares its definition with that on the reference.
 func (p *Pair) Audit(run QueryFunc) {
 	run(p.insert())
@@ -257,12 +300,15 @@ func (w *collider) anyWriteOf(edit storedRow) serial.Statement {
 }
 
 // convert changes the type of the trial's column. It returns nil if an expression in the model was
-// generated for the old type, or if the change could undo an earlier one.
+// generated for the old type, or if the change could undo an earlier one. conv must keep different
+// values apart, so the job is no excuse for a duplicate key.
 func (r *rewrite) convert(conv conversion) *Change {
 	if usedInExpression(r.table, r.column) || r.column.Type.Name != "int8" {
 		return nil
 	}
-	return convertColumn(r.table, r.column, conv)
+	c := convertColumn(r.table, r.column, conv)
+	c.Statements[0].Change.Transient = []string{classData}
+	return c
 }
 
 // addUnvalidatedCheck adds a NOT VALID constraint, for which the database runs no query on the column.
@@ -282,6 +328,15 @@ func (r *rewrite) dropStoredColumn() *Change {
 		return nil
 	}
 	return r.g.focused(pick(r.g, x.Storing), func() *Change { return r.g.dropColumn(r.table) })
+}
+
+// dropIndexWithoutValues drops an index that stores no column, or returns nil if there is none.
+func (r *rewrite) dropIndexWithoutValues() *Change {
+	x := pick(r.g, lists.Filter(r.table.Indexes, func(x *smith.Index) bool { return len(x.Storing) == 0 }))
+	if x == nil {
+		return nil
+	}
+	return r.g.dropIndexOf(r.table, x)
 }
 
 // sometimesAtOnce puts some changes into an explicit transaction, where other code than that of jobs runs them.

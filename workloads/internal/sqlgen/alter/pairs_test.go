@@ -50,3 +50,54 @@ func TestViolationChangesOneRow(t *testing.T) {
 		}
 	}
 }
+
+// visitTypeChanges applies the rivals of each pair of some rounds whose job changes a type. It then
+// calls visit with their kinds.
+func visitTypeChanges(rounds int, visit func(p *Pair, kinds []string)) {
+	g := New(smith.New(smith.BasicCatalog(), smith.Options{Enable: smith.AllFeatures}), Options{})
+	for n := range rounds * len(g.pairPlans()) {
+		p := g.PairNumber(uint64(n), &space.Set{})
+		p.Create()
+		if p.Job() == nil || !strings.Contains(p.first.name, "type") {
+			continue
+		}
+		var kinds []string
+		for range p.Accepts {
+			if s := p.Rival(); s != nil {
+				s.Commit()
+				kinds = append(kinds, s.Kind)
+			}
+		}
+		visit(p, kinds)
+	}
+}
+
+func TestColumnLosesItsUniqueIndexesOneByOneDuringAJob(t *testing.T) {
+	found := false
+	visitTypeChanges(3, func(p *Pair, kinds []string) {
+		if !slices.Equal(kinds, []string{"drop index", "drop a stored column"}) || p.rewrite.isUnique() {
+			return
+		}
+		found = p.DuplicateInsert() != nil
+		if slices.Contains(p.rewrite.job.Statements[0].Change.Transient, codeUnique) {
+			t.Error("the job excuses the failure of the insert")
+		}
+	})
+	if !found {
+		t.Error("no duplicates were inserted after DROP COLUMN had removed the last unique index")
+	}
+}
+
+// Among all additions, the first rival that succeeds is seldom such an object, and it ends the job.
+func TestEachAlterationMeetsOnlyNewObjectsOnceInARound(t *testing.T) {
+	g := New(smith.New(smith.BasicCatalog(), smith.Options{}), Options{Regions: []string{"a", "b"}})
+	want := []string{"add view", "add policy", "add function", "add trigger"}
+	for _, job := range alterations() {
+		meetsObjects := func(p Pair) bool {
+			return p.first.name == job.name && slices.EqualFunc(p.rivals, want, func(k pairKind, name string) bool { return k.name == name })
+		}
+		if job.isJob != nil && !slices.ContainsFunc(g.pairPlans(), meetsObjects) {
+			t.Errorf("the job %q has no pair with the rivals %q", job.name, want)
+		}
+	}
+}

@@ -17,8 +17,8 @@ type heldJob struct {
 	change *alter.Change
 	task   env.Task // that runs the job
 	steps  []string // that it has reached, without repetitions
-	// isPair is set if the job meets only rivals, and no writes.
-	isPair bool
+	// pair is set if the job meets rivals, and no writes that take effect.
+	pair *alter.Pair
 
 	// nextRival returns a change to make between two steps. rivals is the number that are still to come,
 	// and rivalPercent the chance that one comes at a step.
@@ -148,7 +148,7 @@ func (w *Workload) holdJob(t env.Task, step string) {
 
 // meetStep does what is due before a step of a job. It may call release to let the step begin earlier.
 func (c *client) meetStep(j *heldJob, step string, release func()) {
-	if j.isPair {
+	if j.pair != nil {
 		c.meetPairStep(j, step)
 		return
 	}

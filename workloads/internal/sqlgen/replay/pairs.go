@@ -82,16 +82,31 @@ func (c *client) runPair(p *alter.Pair) bool {
 	if s == nil {
 		return true
 	}
-	j := &heldJob{trial: p.Trial, isPair: true, nextRival: p.Rival, rivals: p.Accepts}
+	j := &heldJob{trial: p.Trial, pair: p, nextRival: p.Rival, rivals: p.Accepts}
 	return c.runHeld(j, s) && c.audit(p.Audit)
 }
 
-// meetPairStep may run the rivals of a pair before a step. A rival that is refused does not count,
-// since it is cheap and cannot hide the effect of another.
+// meetPairStep may run the rivals of a pair before a step. Once they have all ended, it checks before
+// each step that the job rejects no more rows than the remaining indexes do.
 func (c *client) meetPairStep(j *heldJob, step string) {
-	if !mayBeLastStep(step) && !c.chance(pairStepPercent) {
+	if mayBeLastStep(step) || c.chance(pairStepPercent) {
+		c.runRivals(j)
+	}
+	if j.rivals > 0 || j.rival != nil || j.failed {
 		return
 	}
+	if s := j.pair.DuplicateInsert(); s != nil {
+		c.transact(func(a *attempt) {
+			a.control("BEGIN")
+			a.run(*s, undone)
+			a.commit()
+		})
+	}
+}
+
+// runRivals runs the rivals of a pair, until one has to wait for the job. A rival that is refused does
+// not count, since it is cheap and cannot hide the effect of another.
+func (c *client) runRivals(j *heldJob) {
 	for j.rivals > 0 && j.rival == nil && !j.failed {
 		s := c.startRival(j)
 		if s != nil && j.rival == nil && !c.isLatestChange(s) {
