@@ -142,10 +142,15 @@ func (m Modeled) comparison(rng *rand.Rand, s sqlmodel.Statement) Comparison {
 const distributedBytes = 400
 
 // executionSettings returns settings that run some of a query's plans with little memory, on several
-// nodes, or both.
+// nodes, or both. A prepared query with a NULL argument runs a generic plan on several nodes, since
+// only such a plan still has placeholders when it is sent to them.
 func executionSettings(sql string, plans int, rng *rand.Rand) (all [][]setting) {
 	plan := func(i int) setting { return setting{"optimizer_alternative", strconv.Itoa(1 + i), "0"} }
 	spilling := func() setting { return setting{"spill_bytes", strconv.Itoa(1 << rng.IntN(10)), "0"} }
+	if strings.HasPrefix(sql, "EXECUTE ") && strings.Contains(sql, "NULL::") {
+		// The list of alternatives begins with the generic plans.
+		return [][]setting{{plan(0), distribution("always")}}
+	}
 	if !buffersRows(sql) {
 		if rng.IntN(3) == 0 { // for the encoding of expressions
 			all = append(all, []setting{plan(rng.IntN(plans)), distribution("always")})

@@ -2,6 +2,7 @@ package queries
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -21,6 +22,16 @@ func TestConflictTargetOfEitherWriteKeepsItsConstants(t *testing.T) {
 			if got := (Modeled{}).prepare(rng, []sqlmodel.Statement{write}, 0)[0].SQL; !strings.Contains(got, target) {
 				t.Fatalf("the target has a placeholder: %s", got)
 			}
+		}
+	}
+}
+
+func TestNullArgumentIsSentToOtherNodes(t *testing.T) {
+	want := []setting{{"optimizer_alternative", "1", "0"}, distribution("always")}
+	rng := rand.New(rand.NewPCG(1, 0))
+	for range 10 {
+		if got := executionSettings("EXECUTE q (NULL::INT8)", 8, rng); len(got) == 0 || !slices.Equal(got[0], want) {
+			t.Fatalf("got the settings %v, want %v", got, want)
 		}
 	}
 }

@@ -1,6 +1,9 @@
 package sqlmodel
 
-import "testing"
+import (
+	"regexp"
+	"testing"
+)
 
 // Each combination of an open or closed end with a selected or omitted neighbour must occur.
 func TestIntervalsTryEveryKindOfEnd(t *testing.T) {
@@ -21,4 +24,19 @@ func TestIntervalsTryEveryKindOfEnd(t *testing.T) {
 			t.Errorf("no condition selects exactly the values %s", want)
 		}
 	}
+}
+
+func TestJoinedIndexScansHaveNullBounds(t *testing.T) {
+	g := New(1, Options{})
+	for seed := uint64(2); g.focus != onIndexes; seed++ {
+		g = New(seed, Options{})
+	}
+	nullBound := regexp.MustCompile(`JOIN \w+ AS x2 ON \(x2\.\w+ [<>]=? NULL::`)
+	for range 500 {
+		g.draft = draft{}
+		if q, _ := g.query(); nullBound.MatchString(q.sql) {
+			return
+		}
+	}
+	t.Error("no query joins a table with a range of an index whose bound is NULL")
 }

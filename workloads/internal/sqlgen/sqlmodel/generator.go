@@ -67,7 +67,9 @@ type draft struct {
 	// repeatPercent is the chance that a constant is one of the statement's earlier constants.
 	repeatPercent int
 	constants     []expr
-	pair          *writePair // nil unless the statement has two writes
+	// moreNullsPercent is added to the chance that a constant is NULL.
+	moreNullsPercent int
+	pair             *writePair // nil unless the statement has two writes
 }
 
 // focus is what most statements of one database are about. A bug needs several things at once, which

@@ -381,7 +381,24 @@ func (g *Generator) indexScan() relation {
 	return g.where(in, 100)
 }
 
-// query returns a complete query, and whether its rows are ordered.
+// joinedIndexScan joins each row of a table with a range of an index, whose bounds are often NULL. A
+// distributed plan divides only one scan among the nodes. The others are sent with their bounds, which
+// the receivers evaluate.
+func (g *Generator) joinedIndexScan() relation {
+	left, right := g.scan(scope{}, pick(g, g.tables)), g.scan(scope{}, pick(g, g.tables))
+	if len(right.indexes) == 0 {
+		return g.joinOn("LEFT", left, right)
+	}
+	g.moreNullsPercent = 40
+	key := pick(g, right.indexes).key[0].expr
+	on := g.comparison().scalars(key, g.constant(key.typ))
+	if g.chance(25) {
+		on = g.predicateOn(scope{}, key)
+	}
+	return g.join(oneOf(g, "LEFT", "LEFT", "INNER"), left, right, on)
+}
+
+// query returns a complete query that suits the focus, and whether its rows are ordered.
 func (g *Generator) query() (_ query, ordered bool) {
 	s := scope{subqueries: 2}
 	var in relation
@@ -393,6 +410,8 @@ func (g *Generator) query() (_ query, ordered bool) {
 		}
 	case g.focus == onIndexes && g.chance(8): // few rows pass a condition, too few to spill or to span nodes
 		in = g.derived(s, oneOf(g, g.groupedByKeys, g.selectDistinct, g.distinctOn, g.limit)(g.scan(scope{}, pick(g, g.tables))))
+	case g.focus == onIndexes && g.chance(8):
+		in = g.joinedIndexScan()
 	case g.focus == onIndexes && g.chance(90):
 		in = g.indexScan()
 		if g.chance(15) { // these depend on the order, the keys and the constants of the scan

@@ -118,12 +118,12 @@ func (g *Generator) value(t *sqlType, nullPercent int) value {
 	return pick(g, g.common[t])
 }
 
-// constant returns a literal. Repeated ones give bounds that touch and rows that are equal.
+// constant returns a literal, which may be NULL. Repeated ones give bounds that touch and rows that are equal.
 func (g *Generator) constant(t *sqlType) expr {
 	if g.chance(g.repeatPercent) && len(ofType(g.constants, t)) > 0 {
 		return pick(g, ofType(g.constants, t))
 	}
-	e := g.literal(t, g.value(t, g.nullPercent/3))
+	e := g.literal(t, g.value(t, g.nullPercent/3+g.moreNullsPercent))
 	if g.repeatPercent > 0 {
 		g.constants = append(g.constants, e)
 	}

@@ -11,7 +11,7 @@ import (
 const maxRows = 8
 
 // newRow returns values for all columns. They often repeat the keys of stored rows or of the rows that
-// the statement has already proposed, and usually satisfy the foreign keys.
+// the statement has already written or proposed, and usually satisfy the foreign keys.
 func (g *Generator) newRow(t *table, proposed []row, copyPercent int) row {
 	r := each(t.columns, func(c column) value {
 		if c.notNull && (len(proposed) > 0 && g.chance(80) || g.chance(96)) {
@@ -19,7 +19,7 @@ func (g *Generator) newRow(t *table, proposed []row, copyPercent int) row {
 		}
 		return g.value(c.typ, g.nullPercent)
 	})
-	for _, others := range shuffled(g, [][]row{t.rows, proposed}) {
+	for _, others := range shuffled(g, [][]row{g.rowsToRepeat(t), proposed}) {
 		if len(others) == 0 || len(proposed) > 0 && g.chance(40) {
 			continue
 		}

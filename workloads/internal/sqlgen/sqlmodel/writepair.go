@@ -10,6 +10,19 @@ type writePair struct {
 	latest *table
 }
 
+// rowsToRepeat returns the rows of t whose keys a new row may repeat. For the second of two writes,
+// they are usually those that the first has written.
+func (g *Generator) rowsToRepeat(t *table) []row {
+	if g.pair == nil {
+		return t.rows
+	}
+	written := filter(g.pair.latest.rows, func(r row) bool { return !t.hasVersion(r) })
+	if len(written) == 0 || g.chance(30) {
+		return t.rows
+	}
+	return written
+}
+
 // latest returns t with the effects of the statement's earlier write, if it has one.
 func (g *Generator) latest(t *table) *table {
 	if g.pair == nil {
