@@ -35,6 +35,9 @@ func (t *Trial) Result() (checked int, mismatch string, fault error) {
 	return t.checked, t.mismatch, t.fault
 }
 
+// Requests returns all requests, one on each line.
+func (t *Trial) Requests() string { return strings.Join(t.log, "\n") }
+
 func (t *Trial) LastRequest() string { return t.log[len(t.log)-1] }
 
 // testedExercises adds exercises for cases that a trial seldom draws.

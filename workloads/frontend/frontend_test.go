@@ -6,6 +6,8 @@ import (
 	"io"
 	"math/rand/v2"
 	"reflect"
+	"regexp"
+	"slices"
 	"testing"
 	"time"
 
@@ -38,22 +40,50 @@ func TestExercises(t *testing.T) {
 	for i, name := range frontend.Exercises() {
 		for seed := *first; seed < *first+*trials; seed++ {
 			t.Run(fmt.Sprint(name, "/", seed), func(t *testing.T) {
-				x, done := frontend.NewTrial(uint64(seed)), false
-				w := sqltest.New(t, 1)
-				w.Cluster.Clients()[0].Run(func(task env.Task, s *cluster.Session) {
-					x.Run(testServer{task, s}, i)
-					done = true
-				})
-				for !done && len(w.Sim.Findings()) == 0 && w.Sim.Step() {
-				}
-				for _, f := range w.Sim.Findings() {
-					t.Fatalf("%s\nafter %s\n%s", f.String(), x.LastRequest(), f.Stack)
-				}
-				if checked, mismatch, fault := x.Result(); !done || checked < 30 || mismatch != "" || fault != nil {
-					t.Errorf("%d checks, fault %v, mismatch %s\nlast request: %s", checked, fault, mismatch, x.LastRequest())
-				}
+				runTrial(t, i, seed)
 			})
 		}
+	}
+}
+
+// runTrial runs exercise i, and fails the test unless it completes.
+func runTrial(t *testing.T, i, seed int) *frontend.Trial {
+	x, done := frontend.NewTrial(uint64(seed)), false
+	w := sqltest.New(t, 1)
+	w.Cluster.Clients()[0].Run(func(task env.Task, s *cluster.Session) {
+		x.Run(testServer{task, s}, i)
+		done = true
+	})
+	for !done && len(w.Sim.Findings()) == 0 && w.Sim.Step() {
+	}
+	for _, f := range w.Sim.Findings() {
+		t.Fatalf("%s\nafter %s\n%s", f.String(), x.LastRequest(), f.Stack)
+	}
+	if checked, mismatch, fault := x.Result(); !done || checked < 30 || mismatch != "" || fault != nil {
+		t.Errorf("%d checks, fault %v, mismatch %s\nlast request: %s", checked, fault, mismatch, x.LastRequest())
+	}
+	return x
+}
+
+// These exercises exist for combinations of features that no other generator has.
+func TestExercisesCombineFeatures(t *testing.T) {
+	for _, c := range []struct{ exercise, combination string }{
+		{"spellings", `postgresql;.*::(UUID|INET);\n(.*\n.*\n)?SELECT '(\s|[^']* ')`},
+		{"other-databases", `_other.*in_session\(`},
+		{"rewritten-rows", `(DEFERRABLE|WITHOUT INDEX).* = 101 .*\n.*(rewrites?\(\)|ON CONFLICT)`},
+	} {
+		t.Run(c.exercise, func(t *testing.T) {
+			i, want := slices.Index(frontend.Exercises(), c.exercise), regexp.MustCompile(c.combination)
+			if i < 0 {
+				t.Fatal("there is no such exercise")
+			}
+			for seed := range 10 {
+				if want.MatchString(runTrial(t, i, seed).Requests()) {
+					return
+				}
+			}
+			t.Errorf("no trial has requests that match %s", want)
+		})
 	}
 }
 

@@ -23,6 +23,7 @@ func objectNames(exercise string) []string {
 	return strings.Fields(map[string]string{
 		"administration": "t i s k a b", "privileges": "t v s k a", "roles": "t k", "cursors": "t k v cur", "prepared-lookups": "t u v",
 		"session-objects": "t k child fk s brief sc", "extensions": "names aliases", "structured-types": "bookings room slots caseless nodes place pairs",
+		"other-databases": "t k", "rewritten-rows": "t k v w",
 	}[exercise])
 }
 
@@ -33,7 +34,8 @@ func exercises() []exercise {
 		{"catalogs", (*trial).catalogs}, {"privileges", (*trial).privileges}, {"administration", (*trial).administration},
 		{"extensions", (*trial).extensions}, {"cursors", (*trial).cursors}, {"roles", (*trial).roles},
 		{"session-objects", (*trial).sessionObjects}, {"prepared-lookups", (*trial).preparedLookups}, {"notifications", (*trial).notifications},
-		{"structured-types", (*trial).structuredTypes},
+		{"structured-types", (*trial).structuredTypes}, {"spellings", (*trial).spellings}, {"other-databases", (*trial).otherDatabases},
+		{"rewritten-rows", (*trial).rewrittenRows},
 	}
 }
 
