@@ -108,13 +108,6 @@ func (c *command) buildWithMarkers() error {
 	}
 	return c.buildWithOverlay(func(dir string) (map[string]string, error) {
 		replace := map[string]string{}
-		for file, text := range texts {
-			marked := filepath.Join(dir, fmt.Sprintf("%d.go", len(replace)))
-			if err := os.WriteFile(marked, text, 0o666); err != nil {
-				return nil, err
-			}
-			replace[file] = marked
-		}
-		return replace, nil
+		return replace, writeOverlay(texts, dir, replace)
 	})
 }

@@ -6,12 +6,13 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
-	"simulacrum/internal/source"
 	"simulacrum/internal/status"
+	"simulacrum/internal/tools/coverage/decision"
 	"simulacrum/internal/tools/coverage/table"
 	"simulacrum/internal/tools/patch"
 	simrun "simulacrum/simtest/run"
@@ -19,7 +20,7 @@ import (
 
 const (
 	maxPatchSize   = 64 << 20
-	shownScenarios = 6                // of a line, without -details
+	shownScenarios = 6                // of an entry, without -details
 	sweepStep      = 30 * time.Second // of wall time, after which a failure ends the sweep
 )
 
@@ -86,85 +87,119 @@ func changeSince(revision string) (change, error) {
 	return change{edits: edits}, err
 }
 
-// reportChange prints who executes the lines of -diff, and sweeps the chosen scenarios for -budget.
+// decisions returns the decisions of the working tree's database, compared with the other version.
+func (ch change) decisions() ([]decision.Decision, error) {
+	edits := slices.DeleteFunc(slices.Clone(ch.edits), func(e patch.Edit) bool { return !table.InDatabase(e.File) })
+	return decision.OfEdits(".", edits)
+}
+
+// patchedDecisions returns the decisions of the database with the pending patch, compared with the
+// working tree. replace is the patch's overlay.
+func (ch change) patchedDecisions(replace map[string]string) (all []decision.Decision, err error) {
+	for _, d := range ch.pending {
+		if !table.InDatabase(d.Name) {
+			continue
+		}
+		patched, err := os.ReadFile(replace[filepath.FromSlash(d.Name)])
+		if err != nil {
+			return nil, err
+		}
+		var original []byte
+		if d.OldName != patch.NoFile {
+			original, err = os.ReadFile(d.OldName)
+		}
+		if err != nil {
+			return nil, err
+		}
+		found, err := decision.Compare(d.Name, string(patched), string(original))
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, found...)
+	}
+	return all, nil
+}
+
+// reportChange prints the scenarios that execute the branches in which -diff decides. With -budget,
+// it sweeps the chosen ones, and prints which conditions were never true.
 func (c *command) reportChange() (int, error) {
 	ch, err := c.readChange()
 	if err != nil {
 		return 0, usageError{err}
 	}
+	decisions, err := ch.decisions()
+	if err != nil {
+		return 0, usageError{err}
+	}
 	if len(ch.pending) > 0 {
-		fmt.Fprintln(c.stdout, "The patch is not applied, so these are the lines that it replaces or precedes. Apply it to measure its own lines.")
+		fmt.Fprintln(c.stdout, "The patch is not applied, so the scenarios are chosen by the code that it replaces or precedes.")
 	}
-	var chosen []string
-	if slices.ContainsFunc(ch.edits, func(e patch.Edit) bool { return table.InDatabase(e.File) }) {
-		t, err := table.Open(c.Config)
-		if err != nil {
-			return 0, err
-		}
-		catches, err := table.ReadCatches(c.Root)
-		if err != nil {
-			return 0, err
-		}
-		places := t.Places(ch.edits)
-		for _, share := range t.Choose(places, catches, table.MaxEqualShares) {
-			chosen = append(chosen, share.Scenario)
-		}
-		c.printPlaces(t, places, chosen)
-		fmt.Fprintf(c.stdout, "%s\nscenarios to sweep: %s\n", describeSample(t), cmp.Or(strings.Join(chosen, ","), "none"))
-	} else {
-		fmt.Fprintln(c.stdout, "the change has no lines in the Go code of db")
-	}
+	chosen, err := c.chooseScenarios(decisions)
 	switch {
-	case c.budget == 0:
-		return 0, nil
+	case err != nil || c.budget == 0:
+		return 0, err
 	case len(chosen) == 0:
 		fmt.Fprintln(c.stdout, "vacuous: there is no scenario to sweep")
 		return simrun.ExitVacuous, nil
 	}
 	err = c.buildWithOverlay(func(dir string) (map[string]string, error) {
 		replace, _, err := patch.Overlay(c.diff, ch.pending, ".", dir)
-		return replace, err
+		if err == nil && len(ch.pending) > 0 {
+			decisions, err = ch.patchedDecisions(replace)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return replace, instrument(decisions, dir, replace)
 	})
 	if err != nil {
 		return 0, err
 	}
-	return c.sweep(chosen)
+	return c.sweepChange(chosen, decisions)
 }
 
-// printPlaces prints the changed lines, grouped by their function and their scenarios.
-func (c *command) printPlaces(t *table.Table, places []table.Place, chosen []string) {
-	const executed, declared, unexecuted = "executed", "declarations, which have no counters", "executed by no scenario"
-	type group struct{ file, text string }
-	groups := map[string][]group{}
-	lines := map[group]*lineRanges{}
-	for _, p := range places {
-		title, g := unexecuted, group{file: p.File}
-		switch {
-		case !t.Contains(p.File):
-			g.text = ": not compiled into simulate"
-		case p.Block == nil:
-			title = declared
-		case t.Executed(p.Block):
-			title = executed
-			g.text = fmt.Sprintf(": %s: %s", p.Block.Function.Name, c.listScenarios(t.Scenarios(p.Block), chosen))
-		default:
-			g.text = ": " + p.Block.Function.Name
-		}
-		if lines[g] == nil {
-			lines[g] = new(lineRanges)
-			groups[title] = append(groups[title], g)
-		}
-		lines[g].add(p.Line, p.Line)
+// chooseScenarios prints the decisions with their scenarios, and returns those to sweep.
+func (c *command) chooseScenarios(decisions []decision.Decision) (chosen []string, err error) {
+	if len(decisions) == 0 {
+		fmt.Fprintln(c.stdout, "the change has no effect on the Go code of db")
+		return nil, nil
 	}
-	for _, title := range []string{executed, declared, unexecuted} {
-		if len(groups[title]) == 0 {
-			continue
+	t, err := table.Open(c.Config)
+	if err != nil {
+		return nil, err
+	}
+	catches, err := table.ReadCatches(c.Root)
+	if err != nil {
+		return nil, err
+	}
+	places := t.Places(decisions)
+	for _, share := range t.Choose(places, catches, table.MaxEqualShares) {
+		chosen = append(chosen, share.Scenario)
+	}
+	var executed, declared, unexecuted []string
+	for i, d := range decisions {
+		switch block := places[i].Block; {
+		case !t.Contains(d.File):
+			unexecuted = append(unexecuted, fmt.Sprintf("%v: not compiled into simulate", d))
+		case block == nil:
+			declared = append(declared, d.String())
+		case t.Executed(block):
+			executed = append(executed, fmt.Sprintf("%v\n      %s", d, c.listScenarios(t.Scenarios(block), chosen)))
+		default:
+			unexecuted = append(unexecuted, d.String())
 		}
-		fmt.Fprintln(c.stdout, title)
-		for _, g := range groups[title] {
-			fmt.Fprintf(c.stdout, "  %s:%v%s\n", g.file, lines[g], g.text)
-		}
-		fmt.Fprintln(c.stdout)
+	}
+	c.printSection("scenarios that execute the branch of each change", executed)
+	c.printSection("declarations, which have no counters", declared)
+	c.printSection("branches that no scenario of the table executes", unexecuted)
+	fmt.Fprintf(c.stdout, "%s\nscenarios to sweep: %s\n", describeSample(t), cmp.Or(strings.Join(chosen, ","), "none"))
+	return chosen, nil
+}
+
+// printSection prints a title, its indented entries and a blank line, unless there is no entry.
+func (c *command) printSection(title string, entries []string) {
+	if len(entries) > 0 {
+		fmt.Fprintf(c.stdout, "%s\n  %s\n\n", title, strings.Join(entries, "\n  "))
 	}
 }
 
@@ -179,38 +214,48 @@ func (c *command) listScenarios(names, chosen []string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(names[:shownScenarios], ", "), len(names)-shownScenarios)
 }
 
-// buildWithOverlay builds simulate into -out, without counters. write puts files into a temporary
-// folder, and returns which files of the module they replace.
-func (c *command) buildWithOverlay(write func(dir string) (map[string]string, error)) error {
-	defer status.Begin("building simulate").End()
-	dir, err := os.MkdirTemp("", "overlay")
+// sweepChange sweeps an instrumented build, prints in how many runs each decision was reached, and
+// returns the sweep's exit code.
+func (c *command) sweepChange(scenarios []string, decisions []decision.Decision) (int, error) {
+	logFile, err := c.decisionLog()
 	if err != nil {
-		return err
+		return 0, err
 	}
-	defer os.RemoveAll(dir)
-	replace, err := write(dir)
+	seeds := cmp.Or(c.seeds, table.Seeds{First: 1, Last: 1000})
+	code, err := c.sweep(c.sweepArgs(scenarios, seeds), logFile)
 	if err != nil {
-		return err
+		return 0, err
 	}
-	if err := os.MkdirAll(c.out, 0o777); err != nil {
-		return err
+	log, err := readRuns(logFile, scenarios, seeds)
+	if err != nil {
+		return 0, err
 	}
-	return patch.WithOverlay(dir, "simulate", replace, func(flags []string) error {
-		return source.BuildCommand(".", table.Command, table.Binary(c.out), flags...)
-	})
+	var reached []string
+	missed := map[decision.Kind][]string{}
+	for i, d := range decisions {
+		if runs, _ := log.Count(i, i+1); runs > 0 {
+			reached = append(reached, fmt.Sprintf("%4d  %v", runs, d))
+		} else {
+			missed[d.Kind] = append(missed[d.Kind], d.String())
+		}
+	}
+	fmt.Fprintln(c.stdout)
+	c.printSection(fmt.Sprintf("runs, of %d, in which a condition was true or a statement executed", len(log)), reached)
+	c.printSection(fmt.Sprintf("statements that never executed in %d runs", len(log)), missed[decision.Statement])
+	c.printSection(fmt.Sprintf("conditions that were never true in %d runs", len(log)), missed[decision.Condition])
+	return code, nil
 }
 
-// sweep runs the scenarios until a run fails or -budget is used, and returns the sweep's exit code.
+// sweep runs simulate until a run fails or -budget is used, and returns the sweep's exit code.
 // The budget of simulate is wall time, which depends on the machine's load, so the sweep is resumed
 // in steps.
-func (c *command) sweep(scenarios []string) (int, error) {
+func (c *command) sweep(args []string, logFile string) (int, error) {
 	defer status.Begin("sweeping the chosen scenarios").End()
-	args := c.sweepArgs(scenarios, cmp.Or(c.seeds, table.Seeds{First: 1, Last: 1000}))
 	var used time.Duration
 	for {
 		step := min((c.budget-used)/time.Duration(c.Jobs), sweepStep).Truncate(time.Second) + time.Second
 		start := time.Now()
-		result, err := table.Run(c.out, "", append(args, "-budget", step.String())...)
+		result, err := table.Run(c.out, decision.LogVariable+"="+logFile, append(args, "-budget", step.String())...)
 		if err != nil {
 			return 0, err
 		}

@@ -1,14 +1,27 @@
 // Coverage reports which scenarios execute which code of the database. Run it in the module's root.
-// Its answers come from a cached table, whose stale rows it renews first (see package table).
+// Most of its answers come from a cached table, whose stale rows it renews first (see package table).
 //
 // # A change
 //
 //	go run ./internal/tools/coverage -diff PATCH|REVISION|- [-budget 2m [-seeds A-B]]
 //
-// prints the changed lines of db with their scenarios, the lines that no scenario executes, and the
-// scenarios to sweep. With -budget, it sweeps those until a run fails or that processor time is
-// used. A patch that the working tree does not contain is built as an overlay. The report is then
-// about the lines that it replaces, so the table stays valid.
+// prints the changed conditions and statements of db, the scenarios that execute their branches, and
+// the scenarios to sweep. Package decision says what counts as a changed condition. With -budget, it
+// sweeps those scenarios until a run fails or that processor time is used. It then lists the
+// conditions that were never true and the statements that never executed. The table knows only
+// blocks of statements, but the sweep counts each condition itself, also an operand of && or ||.
+//
+// A patch that the working tree does not contain is built as an overlay. The scenarios are then
+// chosen by the code that it replaces, so the table stays valid. The sweep counts the patched code.
+//
+// # Past bugs
+//
+//	go run ./internal/tools/coverage -bugs -seeds A-B [-scenario NAMES] [-jobs N] [-out DIR]
+//
+// builds simulate with the probes of all patches in internal/tools/mutants/bugs, and makes an ordinary
+// sweep of -scenario all. It needs no table. After the verdict, it prints in how many runs each probe
+// fired, and lists the probes that never did. The same command resumes after an interruption, and a
+// wider range of seeds reuses the earlier runs.
 //
 // # Figures
 //

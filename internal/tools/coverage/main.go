@@ -24,7 +24,7 @@ type command struct {
 	diff, added, since, out string
 	seeds                   table.Seeds // zero without -seeds
 	budget                  time.Duration
-	details                 bool
+	details, bugs           bool
 
 	stdin  io.Reader
 	stdout io.Writer
@@ -43,10 +43,11 @@ func run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	c := &command{Config: table.Config{Root: ".", Log: stderr}, stdin: stdin, stdout: stdout}
 	f := flag.NewFlagSet("coverage", flag.ContinueOnError)
 	f.SetOutput(stderr)
-	f.StringVar(&c.diff, "diff", "", "print the scenarios that execute a `change`: a patch file, - for standard input, or all since a revision")
-	f.DurationVar(&c.budget, "budget", 0, "with -diff, then sweep the chosen scenarios for this processor `time`")
+	f.StringVar(&c.diff, "diff", "", "print the scenarios that reach the conditions of a `change`: a patch file, - for standard input, or all since a revision")
+	f.DurationVar(&c.budget, "budget", 0, "with -diff, then sweep the chosen scenarios for this processor `time`, and list the conditions that were never true")
+	f.BoolVar(&c.bugs, "bugs", false, "sweep the -seeds of all scenarios, and print in how many runs the probe of each past bug fired")
 	f.Func("seeds", "sweep the seeds `A-B`, and print their verdict and coverage; with -budget, the seeds of that sweep", c.parseSeeds)
-	f.Func("scenario", "consider only these built-in `scenarios`, separated by commas (default: all and sql-corpus)", func(s string) error {
+	f.Func("scenario", "consider only these built-in `scenarios`, separated by commas (default: all, and sql-corpus except with -bugs)", func(s string) error {
 		if s != "all" {
 			c.Scenarios = strings.Split(s, ",")
 		}
@@ -54,7 +55,7 @@ func run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	})
 	f.StringVar(&c.since, "since", "", fmt.Sprintf("also list the files that are newer than this `revision` and below %d %%", fileTarget))
 	f.StringVar(&c.added, "added", "", "only build a command that reports which functions added since this `revision` it does not execute")
-	f.BoolVar(&c.details, "details", false, "also list unexecuted lines, and with -seeds unreached probes; with -diff, name all scenarios")
+	f.BoolVar(&c.details, "details", false, "also list unexecuted lines, and with -seeds unreached probes; with -diff or -bugs, name all scenarios")
 	f.IntVar(&c.Jobs, "jobs", runtime.GOMAXPROCS(0), "`runs` at the same time")
 	f.StringVar(&c.out, "out", filepath.Join("simulate-out", "coverage"), "`folder` for the built command and the results of its sweep")
 	if err := f.Parse(args); errors.Is(err, flag.ErrHelp) {
@@ -82,14 +83,20 @@ func (c *command) parseSeeds(s string) error {
 
 func (c *command) hasSeeds() bool { return c.seeds != table.Seeds{} }
 
+// validate returns an error for flags that do not fit together, or for a wrong working folder.
 func (c *command) validate(f *flag.FlagSet) (err error) {
 	f.Visit(func(given *flag.Flag) {
 		if c.added != "" && !slices.Contains([]string{"added", "out"}, given.Name) {
 			err = fmt.Errorf("-%s cannot be combined with -added", given.Name)
 		}
+		if c.bugs && slices.Contains([]string{"diff", "budget", "since"}, given.Name) {
+			err = fmt.Errorf("-%s cannot be combined with -bugs", given.Name)
+		}
 	})
 	_, rootErr := os.Stat(table.Command)
 	switch {
+	case err != nil:
+		return err
 	case f.NArg() > 0:
 		return fmt.Errorf("unexpected argument %q: name a patch or a revision with -diff", f.Arg(0))
 	case c.Jobs < 1 || c.budget < 0:
@@ -100,10 +107,12 @@ func (c *command) validate(f *flag.FlagSet) (err error) {
 		return errors.New("-since cannot be combined with -diff")
 	case c.diff != "" && c.hasSeeds() && c.budget == 0:
 		return errors.New("with -diff, -seeds needs a -budget")
+	case c.bugs && !c.hasSeeds():
+		return errors.New("-bugs needs the seeds to sweep, such as -seeds 1-11")
 	case rootErr != nil:
 		return fmt.Errorf("%w: run this command in the root of the module", rootErr)
 	}
-	return err
+	return nil
 }
 
 // execute does what the flags ask for, and returns the exit code of its sweep, if it has one.
@@ -117,6 +126,8 @@ func (c *command) execute(f *flag.FlagSet) (code int, err error) {
 		return 0, err
 	case c.added != "":
 		return 0, c.buildWithMarkers()
+	case c.bugs:
+		return c.reportBugs()
 	case c.diff != "":
 		return c.reportChange()
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -73,27 +74,38 @@ func expect(t *testing.T, args string, code int, parts ...string) {
 func TestDiffAndRenewal(t *testing.T) {
 	soak.Slow(t)
 	enterFakeModule(t)
-	const report = "executed db/rows/rows.go:14: Write: writes executed by no scenario db/rows/rows.go:12: Write"
+	report := func(rare, common string) string {
+		return "each change db/rows/rows.go:14: Write: condition " + common + " writes " +
+			"branches that no scenario of the table executes db/rows/rows.go:12: Write: condition " + rare
+	}
+	unpatched, patched := report("spill()", "seed > 0"), report("!spill()", "seed >= 0")
 	// The estimate precedes the build, so it also counts the scenario that all leaves out.
-	expect(t, "-diff -", 0, "about 12s of processor time", "4 runs of 2 scenarios", "2 of 2 scenarios is missing", "not applied", report, "to sweep: writes")
-	expect(t, "-diff - -budget 1m", 3, "violation", "!stale", "!table needs")
+	expect(t, "-diff -", 0, "about 12s of processor time", "4 runs of 2 scenarios", "2 of 2 scenarios is missing", "not applied", unpatched, "to sweep: writes")
+	// The sweep counts the conditions of the patched code. It ends at seed 101, which fails.
+	expect(t, "-diff - -budget 1m", 3, "violation", "!stale", "!table needs", "100 db/rows/rows.go:14: Write: condition seed >= 0",
+		"never true in 101 runs db/rows/rows.go:12: Write: condition !spill()")
 	expect(t, "-diff HEAD -budget 1m", 7, "no scenario to sweep")
 
 	// This insertion follows the unexecuted branch, although the diff puts it inside.
 	const insertion = "--- a/db/rows/rows.go\n+++ b/db/rows/rows.go\n@@ -12,2 +12,4 @@\n \t\treturn spill()\n+\t}\n+\tif seed == 2 {\n \t}\n"
 	must(t, os.WriteFile("insertion.patch", []byte(insertion), 0o666))
-	expect(t, "-diff insertion.patch", 0, "rows.go:13: Write: writes")
+	expect(t, "-diff insertion.patch", 0, "rows.go:14: Write: statement return seed > 0 writes")
 
 	// Only the scenario that executes the changed function is measured again.
 	edit(t, rowsFile, "return spill()", "return !spill()")
 	edit(t, rowsFile, "seed > 0", "seed >= 0")
-	expect(t, "-diff -", 0, "table needs", "!about 8s", "1 of 2 scenarios", report, "!not applied")
-	expect(t, "-diff HEAD", 0, report, "!stale")
+	expect(t, "-diff -", 0, "table needs", "!about 8s", "1 of 2 scenarios", patched, "!not applied")
+	expect(t, "-diff HEAD", 0, patched, "!stale")
 
 	// The old row is valid again, although its lines have moved.
 	output(t, "git", "checkout", rowsFile)
 	edit(t, rowsFile, "\tif seed", "\t// A comment.\n\tif seed")
-	expect(t, "-diff -", 0, "rows.go:15: Write: writes", "!stale")
+	expect(t, "-diff -", 0, "rows.go:15: Write: condition seed > 0 writes", "!stale")
+
+	// All runs of writes execute the head of the if, but none its body.
+	edit(t, rowsFile, "seed > limit", "seed > limit+1")
+	expect(t, "-diff HEAD", 0, "no scenario of the table executes db/rows/rows.go:12: Write: condition seed > limit+1")
+	edit(t, rowsFile, "limit+1", "limit")
 
 	edit(t, "scenarios/files/reads.toml", "reads", "other reads")
 	expect(t, "", 0, "1 of 2 scenarios", "rows.go:18: spill")
@@ -113,7 +125,7 @@ func TestSweepGivesVerdictFiguresAndTable(t *testing.T) {
 		"1 of 1 files newer than HEAD are below 85 % 0.0 % 0 of 1 db/rows/new.go", "not compiled into simulate: db/unlinked.go")
 	expect(t, "-seeds 13-13", 3, "50.0 % 3 of 6 db/rows", "violation")
 	// The table keeps the larger sweep.
-	expect(t, "-diff -", 0, "rows.go:12,14: Write: writes", "!stale")
+	expect(t, "-diff -", 0, "rows.go:14: Write: condition seed > 0 writes", "rows.go:12: Write: condition spill() writes", "!stale")
 	expect(t, "-scenario none", 2, `"none" is unknown`)
 }
 
@@ -132,6 +144,36 @@ func TestAddedFunctions(t *testing.T) {
 	}
 }
 
+// writeBug writes a past bug that replaces one line of rowsFile.
+func writeBug(t *testing.T, id, header string, line int, replacement string) {
+	t.Helper()
+	text, err := os.ReadFile(rowsFile)
+	must(t, err)
+	diff := fmt.Sprintf("--- a/%s\n+++ b/%[1]s\n@@ -%d +%[2]d @@\n-%s\n+%s\n", rowsFile, line, strings.Split(string(text), "\n")[line-1], replacement)
+	must(t, os.MkdirAll(table.PastBugsFolder, 0o777))
+	must(t, os.WriteFile(filepath.Join(table.PastBugsFolder, id+".patch"), []byte("id: "+id+"\n"+header+"\n"+diff), 0o666))
+}
+
+func TestPastBugs(t *testing.T) {
+	soak.Slow(t)
+	enterFakeModule(t)
+	expect(t, "-bugs -seeds 1-2", 2, "has no *.patch file")
+	writeBug(t, "constant", "", 4, "const limit = 1")
+	expect(t, "-bugs -seeds 1-2", 2, "constant.patch: no probe follows")
+	writeBug(t, "constant", "probe: rows.go\n", 4, "const limit = 1")
+	expect(t, "-bugs -seeds 1-2", 2, "constant.patch:2:", "is no probe")
+
+	writeBug(t, "constant", "probe: db/rows/rows.go:Write: if seed when seed > 1 && seed <= limit\n", 4, "const limit = 1")
+	writeBug(t, "large", "", 11, "if false {")
+	writeBug(t, "read", "", 7, "return true")
+	writeBug(t, "tool", "probe: none: only a tool calls it\n", 18, "return false")
+	// The two scenarios run at the same time, and neither gets the probes of the other.
+	expect(t, "-bugs -seeds 1-3", 0, "constant condition 2 writes large condition 0 - read condition 0 -", "reach tool: only a tool calls it",
+		"never fired large db/rows/rows.go:11: Write: condition seed > limit read", "1 of 3 past bugs fired in 6 runs")
+	// Repeated runs count once, and the exit code is that of the sweep.
+	expect(t, "-bugs -seeds 2-20", 3, "violation", "constant condition 12 writes", "read condition 1 reads", "in 24 runs")
+}
+
 func TestUsage(t *testing.T) {
 	enterFakeModule(t)
 	edit(t, rowsFile, "seed > 0", "true")
@@ -142,6 +184,8 @@ func TestUsage(t *testing.T) {
 		"-diff - -seeds 1-2":  "needs a -budget",
 		"-diff - -since HEAD": "cannot be combined",
 		"-added HEAD -diff -": "cannot be combined",
+		"-bugs":               "needs the seeds",
+		"-bugs -diff -":       "cannot be combined",
 		"-seeds 2-1":          "invalid value",
 		"-diff missing":       "names no file",
 		"-since missing":      "not a commit",

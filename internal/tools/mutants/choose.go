@@ -3,9 +3,11 @@ package main
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
+	"simulacrum/internal/tools/coverage/decision"
 	"simulacrum/internal/tools/coverage/table"
 	"simulacrum/internal/tools/patch"
 )
@@ -84,11 +86,13 @@ func (l *Lab) scenarios(m Mutant, runs *Runs) ([]string, weights, error) {
 	return names, w, err
 }
 
+// sharesByCoverage returns the scenarios that execute the branches in which a mutant's rule decides.
 func (l *Lab) sharesByCoverage(m Mutant) ([]table.Share, error) {
-	edits, err := patch.Edits(m.Files, l.Root)
+	decisions, err := m.Probe.Places(l.Root, m.Files)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%s: %w", m.File, err)
 	}
+	decisions = slices.DeleteFunc(decisions, func(d decision.Decision) bool { return !table.InDatabase(d.File) })
 	coverage, err := l.coverage()
 	if err != nil {
 		return nil, err
@@ -101,7 +105,7 @@ func (l *Lab) sharesByCoverage(m Mutant) ([]table.Share, error) {
 	if l.Budget == 0 { // each scenario then runs all seeds
 		limit = table.MaxEqualShares
 	}
-	return coverage.Choose(coverage.Places(edits), slices.DeleteFunc(catches, m.mustIgnore), limit), nil
+	return coverage.Choose(coverage.Places(decisions), slices.DeleteFunc(catches, m.mustIgnore), limit), nil
 }
 
 // mustIgnore reports whether a recorded catch would give the answer away. A mutant is measured as if

@@ -1,6 +1,6 @@
 // Mutants measures the checkers: it takes a folder of patches, each of which
 // removes one rule of the database, builds the command with each, sweeps the
-// scenarios that execute its lines, and reports which check noticed, and how soon.
+// scenarios in which the rule decides, and reports which check noticed, and how soon.
 //
 //	go run ./internal/tools/mutants -dir internal/tools/mutants/patches [-only M11,M14] [-seeds 200] [-blocks 1] [-jobs 2] [-check] [-tests-only] [-table FILE] [-v]
 //
@@ -18,7 +18,8 @@
 //
 // The folder bugs has a patch for each past bug of this project. With -tests-only, the command runs
 // the tests that the patches name and no sweeps; -v prints how they fail. With -check, it only
-// verifies that the patches apply and type-check, and that their tests exist.
+// verifies that the patches apply and type-check, that their tests exist, and that each past bug has a
+// probe. go run ./internal/tools/coverage -bugs counts the runs in which those probes fire.
 //
 // A catch counts only if the same seed, or test, passes without the patch. A control removes
 // no safety rule, and must not be flagged by any safety check.
@@ -41,6 +42,7 @@
 //	id: M11
 //	rule: only the current leaseholder mutates
 //	harms: clients                   (only for past bugs: clients, operations or checks)
+//	probe: db/a/b.go:Serve: if stale (where the rule decides, if the diff does not show it; any number)
 //	scenarios: leases, register      (optional in db; all: as for simulate)
 //	checks: linearizable             (expected to notice; none: any may)
 //	tests: ./db/sql/row -run TestX   (expected to fail; any number, with or without scenarios)
@@ -53,9 +55,10 @@
 // # Scenarios and tables
 //
 // For a patch of db, the coverage table (internal/tools/coverage/table) chooses scenarios that execute
-// its lines. The first use measures that table, which takes some minutes. It prefers the scenarios that
-// have caught other mutants nearby, according to the README.md in the folders patches and bugs. The
-// more promising a scenario is, the more of -budget it gets.
+// the branches in which the removed rule decides. Package internal/tools/coverage/decision derives them
+// from the diff, and describes the line "probe". The first use measures the table, which takes some
+// minutes. It prefers the scenarios that have caught other mutants nearby, according to the README.md
+// in the folders patches and bugs. The more promising a scenario is, the more of -budget it gets.
 //
 // The scenarios of the header are swept too, each as long as the table's best, so that a known catch does
 // not depend on the table's sample. -choose coverage or -choose patch uses only one of the two sources.

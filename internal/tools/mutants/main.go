@@ -46,7 +46,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	f.StringVar(&c.Package, "pkg", "./cmd/simulate", "the command to build")
 	f.StringVar(&c.From, "from", "", "sweep with simulate -from this `commit`; the patches apply only to the new build")
 	f.StringVar(&c.Out, "out", "", "where results are kept (default simulate-out/mutants in the module)")
-	f.BoolVar(&c.CheckOnly, "check", false, "only verify that every patch applies and type-checks, and that its tests exist")
+	f.BoolVar(&c.CheckOnly, "check", false, "only verify that every patch applies and type-checks, that its tests exist, and that a past bug has a probe")
 	f.BoolVar(&explain, "explain", false, "measure how well simulate -explain leads to twelve mutants, or to those of -only; -timeout is its budget")
 	f.StringVar(&c.Table, "table", "", "write the measured rows into this `document`, such as the README.md beside the patches")
 	f.BoolVar(&verbose, "v", false, "print the result of each block and the output of failing tests on stderr")

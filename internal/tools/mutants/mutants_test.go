@@ -200,6 +200,29 @@ func TestCheckOnly(t *testing.T) {
 	}
 }
 
+// -check fails for a past bug without a probe, and for a probe that does not fit the code.
+func TestCheckRequiresProbes(t *testing.T) {
+	soak.Slow(t)
+	bug := func(id, probe string) string {
+		return fmt.Sprintf("id: %s\nrule: r\nharms: checks\nscenarios: busy\n%s\n--- a/rules/rules.go\n+++ b/rules/rules.go\n"+
+			"@@ -2 +2,2 @@\n package rules\n+const unused = 1\n", id, probe)
+	}
+	code, out, _ := newLab(t,
+		change("derived", swept+"\nharms: clients", "Safe", "return false"),
+		bug("named", "probe: rules/rules.go:Safe: return true when seed > 3\n"),
+		bug("excused", "probe: none: only a tool\n"),
+		bug("missing", ""),
+		bug("stale", "probe: rules/rules.go:Safe: return nil\n"),
+		bug("mistyped", "probe: rules/rules.go:Safe: return true when sead > 3\n"),
+	).run("-check")
+	for _, want := range []string{`(?m)^derived .* builds`, `(?m)^named .* builds`, `(?m)^excused .* builds`,
+		`missing: .*no probe follows`, `stale: .*no statement of Safe`, `(?s)mistyped: .*rules.go:9:.*undefined: sead`} {
+		if code != 2 || !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("exit code %d, want 2 and a match of %q in\n%s", code, want, out)
+		}
+	}
+}
+
 // Patches are chosen by id, and wrong flags are usage errors with a remedy.
 func TestUsage(t *testing.T) {
 	l := newLab(t, change("A", swept, "Safe", "return false"), change("B", swept, "Safe", "if seed == 2 { return false }"))

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"simulacrum/internal/tools/coverage/decision"
 	"simulacrum/internal/tools/patch"
 )
 
@@ -20,6 +21,7 @@ type Mutant struct {
 	Checks    []string // those expected to notice; empty: any
 	Tests     []TestRun
 	Control   bool // removes no safety rule
+	Probe     decision.Probe
 	Files     []patch.FileDiff
 
 	byCoverage bool       // the coverage table adds to Scenarios
@@ -115,6 +117,7 @@ func (p *parser) header(m *Mutant) error {
 	return nil
 }
 
+// field stores one line of the header in m.
 func (p *parser) field(m *Mutant, key, value string) error {
 	switch key {
 	case "id":
@@ -123,6 +126,10 @@ func (p *parser) field(m *Mutant, key, value string) error {
 		m.Rule = value
 	case "harms":
 		if err := m.Harms.set(value); err != nil {
+			return p.Errorf("%v", err)
+		}
+	case "probe":
+		if err := m.Probe.Add(value); err != nil {
 			return p.Errorf("%v", err)
 		}
 	case "scenarios":
@@ -142,7 +149,7 @@ func (p *parser) field(m *Mutant, key, value string) error {
 		}
 	case "note":
 	default:
-		return p.Errorf("unknown key %q; known are id, rule, harms, scenarios, checks, tests, control and note", key)
+		return p.Errorf("unknown key %q; known are id, rule, harms, probe, scenarios, checks, tests, control and note", key)
 	}
 	return nil
 }

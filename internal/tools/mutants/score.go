@@ -133,6 +133,7 @@ func (l *Lab) Measure(m Mutant) Score {
 	return s
 }
 
+// measure fills in a score: by checking the patch with -check, and otherwise by its sweeps and tests.
 func (l *Lab) measure(s *Score) error {
 	if s.generated != nil {
 		return l.measureGenerated(s)
@@ -154,6 +155,9 @@ func (l *Lab) measure(s *Score) error {
 	}
 	if l.CheckOnly {
 		if err := l.types.check(replace); err != nil {
+			return fmt.Errorf("%s: %w", s.File, err)
+		}
+		if err := l.checkProbe(s.Mutant, dir); err != nil {
 			return fmt.Errorf("%s: %w", s.File, err)
 		}
 		s.built = true

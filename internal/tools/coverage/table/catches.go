@@ -13,7 +13,7 @@ import (
 // The folders of the database's mutants, relative to the module's root.
 const (
 	rulesFolder    = "internal/tools/mutants/patches"
-	pastBugsFolder = "internal/tools/mutants/bugs"
+	PastBugsFolder = "internal/tools/mutants/bugs"
 )
 
 // Catch records that a sweep of a scenario has caught a mutant.
@@ -30,7 +30,7 @@ var (
 
 // ReadCatches returns the catches that the tables of a module's mutants record.
 func ReadCatches(root string) (catches []Catch, err error) {
-	for _, folder := range []string{rulesFolder, pastBugsFolder} {
+	for _, folder := range []string{rulesFolder, PastBugsFolder} {
 		dir := filepath.Join(root, folder)
 		recorded, err := RecordedScenarios(dir)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -52,7 +52,7 @@ func ReadCatches(root string) (catches []Catch, err error) {
 				continue
 			}
 			for _, scenario := range recorded[string(id[1])] {
-				catches = append(catches, Catch{string(id[1]), scenario, string(file[1]), folder == pastBugsFolder})
+				catches = append(catches, Catch{string(id[1]), scenario, string(file[1]), folder == PastBugsFolder})
 			}
 		}
 	}

@@ -31,8 +31,9 @@ type Share struct {
 	Weight   float64 // 1 for the most promising scenario
 }
 
-// Choose returns the scenarios to sweep for a change, the most promising first. It exceeds the limit
-// only for corpusScenario, and so that they execute each place that any scenario executes.
+// Choose returns the scenarios to sweep for the places of a change, the most promising first. It
+// exceeds the limit only for corpusScenario, and so that they execute each place that any scenario
+// executes.
 func (t *Table) Choose(places []Place, catches []Catch, limit int) (shares []Share) {
 	targets := t.targets(places)
 	votes := t.votes(targets, catches)

@@ -104,7 +104,7 @@ func TestChooseTakesSlowScenarioOnlyIfNeeded(t *testing.T) {
 
 func TestReadCatches(t *testing.T) {
 	root := t.TempDir()
-	err := os.CopyFS(filepath.Join(root, pastBugsFolder), fstest.MapFS{
+	err := os.CopyFS(filepath.Join(root, PastBugsFolder), fstest.MapFS{
 		"README.md":    {Data: []byte("| caught | a || b | 3 | bank, sql | 1a2b |\n| missed | rule | - | - | 1a2b |\n| check | rule | 1 | bank | 1a2b |\n")},
 		"caught.patch": {Data: []byte("id: caught\n\n+++ b/cluster/node.go\n+++ b/db/a.go\n")},
 		"missed.patch": {Data: []byte("id: missed\n\n+++ b/db/a.go\n")},

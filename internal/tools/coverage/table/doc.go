@@ -1,6 +1,9 @@
 // Package table records how often each scenario executes each block of each function, and chooses
 // the scenarios for a change. The commands internal/tools/coverage and internal/tools/mutants use it.
 //
+// The choice goes by the branches in which the change decides (see package decision). For a changed
+// if statement, that is its body and not its head, which most scenarios execute.
+//
 // A row of the table is one sweep of one scenario, by a build with Go's coverage counters. Rows are
 // kept in simulacrum/coverage in the user's cache folder until they are unused for two days. They
 // identify a function by the hash of its tokens and a block by token numbers. So comments and moved

@@ -5,10 +5,12 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
+	"sync"
 
-	"fake/db/rows"
 	"fake/scenarios"
+	"fake/scenarios/runner"
 )
 
 func main() {
@@ -30,12 +32,27 @@ func main() {
 	scenarios.Faults()
 	first, last := *seed, *seed
 	fmt.Sscanf(*seeds, "%d-%d", &first, &last)
-	runs := func(name string) bool { return *scenario == "all" || strings.Contains(*scenario, name) }
+	isLeftOut := func(name string) bool { return *scenario != "all" && !strings.Contains(*scenario, name) }
+	names := slices.DeleteFunc([]string{"reads", "writes"}, isLeftOut)
 	for seed := first; seed <= last; seed++ {
-		if runs("reads") && !rows.Read(seed) || runs("writes") && !rows.Write(seed) {
+		if !runTogether(names, seed) {
 			fmt.Println(`{"verdicts": [{"check": "rows", "verdict": "violation"}]}`)
 			os.Exit(3)
 		}
 	}
 	fmt.Println(`{"probes_never_reached": ["rare"]}`)
+}
+
+// runTogether runs a seed of all scenarios at the same time, and reports whether they pass.
+func runTogether(names []string, seed int) bool {
+	passed := make([]bool, len(names))
+	var begun, ended sync.WaitGroup
+	begun.Add(len(names))
+	for i, name := range names {
+		ended.Go(func() {
+			passed[i] = runner.Scenarios{}.Run(runner.Request{Scenario: name, Seed: uint64(seed), Together: &begun})
+		})
+	}
+	ended.Wait()
+	return !slices.Contains(passed, false)
 }
