@@ -94,15 +94,14 @@ func (c *command) reportBugs() (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	logFile, err := c.decisionLog()
+	logFile, err := decision.EnableLog(table.Binary(c.out))
 	if err != nil {
 		return 0, err
 	}
-	setting := decision.LogVariable + "=" + logFile
 	selection, scenarios := c.Scenarios, c.Scenarios
 	if len(selection) == 0 {
 		selection = []string{"all"}
-		list, err := table.Run(c.out, setting, "-list", "-json")
+		list, err := table.Run(c.out, "", "-list", "-json")
 		if err == nil {
 			scenarios, err = table.ParseAll(list.Stdout)
 		}
@@ -110,7 +109,7 @@ func (c *command) reportBugs() (int, error) {
 			return 0, err
 		}
 	}
-	code, err := c.streamSweep(setting, c.sweepArgs(selection, c.seeds))
+	code, err := c.streamSweep(c.sweepArgs(selection, c.seeds))
 	if err != nil || code == simrun.ExitUsage {
 		return code, err
 	}
@@ -121,15 +120,13 @@ func (c *command) reportBugs() (int, error) {
 	return code, c.printBugs(bugs, log)
 }
 
-// streamSweep runs simulate with one more setting in its environment, passes its output through,
-// and returns its exit code.
-func (c *command) streamSweep(setting string, args []string) (int, error) {
+// streamSweep runs simulate and passes its output through. It returns its exit code.
+func (c *command) streamSweep(args []string) (int, error) {
 	// Ctrl-C also reaches simulate, which then prints its results so far. The probes follow them.
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt)
 	defer signal.Stop(interrupts)
 	cmd := exec.Command(table.Binary(c.out), args...)
-	cmd.Env = append(os.Environ(), setting)
 	cmd.Stdout, cmd.Stderr = c.stdout, c.Log
 	err := cmd.Run()
 	if code := cmd.ProcessState.ExitCode(); code >= 0 {

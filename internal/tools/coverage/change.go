@@ -217,12 +217,12 @@ func (c *command) listScenarios(names, chosen []string) string {
 // sweepChange sweeps an instrumented build, prints in how many runs each decision was reached, and
 // returns the sweep's exit code.
 func (c *command) sweepChange(scenarios []string, decisions []decision.Decision) (int, error) {
-	logFile, err := c.decisionLog()
+	logFile, err := decision.EnableLog(table.Binary(c.out))
 	if err != nil {
 		return 0, err
 	}
 	seeds := cmp.Or(c.seeds, table.Seeds{First: 1, Last: 1000})
-	code, err := c.sweep(c.sweepArgs(scenarios, seeds), logFile)
+	code, err := c.sweep(c.sweepArgs(scenarios, seeds))
 	if err != nil {
 		return 0, err
 	}
@@ -249,13 +249,13 @@ func (c *command) sweepChange(scenarios []string, decisions []decision.Decision)
 // sweep runs simulate until a run fails or -budget is used, and returns the sweep's exit code.
 // The budget of simulate is wall time, which depends on the machine's load, so the sweep is resumed
 // in steps.
-func (c *command) sweep(args []string, logFile string) (int, error) {
+func (c *command) sweep(args []string) (int, error) {
 	defer status.Begin("sweeping the chosen scenarios").End()
 	var used time.Duration
 	for {
 		step := min((c.budget-used)/time.Duration(c.Jobs), sweepStep).Truncate(time.Second) + time.Second
 		start := time.Now()
-		result, err := table.Run(c.out, decision.LogVariable+"="+logFile, append(args, "-budget", step.String())...)
+		result, err := table.Run(c.out, "", append(args, "-budget", step.String())...)
 		if err != nil {
 			return 0, err
 		}

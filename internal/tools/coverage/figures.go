@@ -77,7 +77,7 @@ func (c *command) printVerdict(t *table.Table) (int, error) {
 			return 0, err
 		}
 	}
-	result, err := table.Run(c.out, table.CountersIn(counters), args...)
+	result, err := table.Run(c.out, counters, args...)
 	c.printResult(result)
 	return result.Exit, err
 }
@@ -85,7 +85,7 @@ func (c *command) printVerdict(t *table.Table) (int, error) {
 // printUnreachedProbes prints the probes that a stored sweep never reached. Only its JSON summary,
 // which is the last line, has their names.
 func (c *command) printUnreachedProbes(counters string, args []string) error {
-	result, err := table.Run(c.out, table.CountersIn(counters), append(args, "-json")...)
+	result, err := table.Run(c.out, counters, append(args, "-json")...)
 	if err != nil {
 		return err
 	}

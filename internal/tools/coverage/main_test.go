@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"simulacrum/internal/soak"
+	"simulacrum/internal/tools/coverage/decision"
 	"simulacrum/internal/tools/coverage/table"
 )
 
@@ -170,6 +171,13 @@ func TestPastBugs(t *testing.T) {
 	// The two scenarios run at the same time, and neither gets the probes of the other.
 	expect(t, "-bugs -seeds 1-3", 0, "constant condition 2 writes large condition 0 - read condition 0 -", "reach tool: only a tool calls it",
 		"never fired large db/rows/rows.go:11: Write: condition seed > limit read", "1 of 3 past bugs fired in 6 runs")
+	// A sweep that is resumed without this command is logged too.
+	output(t, "simulate-out/coverage/simulate", "-scenario", "writes", "-seed", "50")
+	logFile, err := decision.EnableLog("simulate-out/coverage/simulate")
+	must(t, err)
+	if log, err := decision.ReadLog(logFile); err != nil || len(log) != 7 {
+		t.Errorf("the log has %v, %v; want 7 runs", log, err)
+	}
 	// Repeated runs count once, and the exit code is that of the sweep.
 	expect(t, "-bugs -seeds 2-20", 3, "violation", "constant condition 12 writes", "read condition 1 reads", "in 24 runs")
 }

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"simulacrum/internal/buildinfo"
 	"simulacrum/internal/source"
 	"simulacrum/internal/status"
 	"simulacrum/internal/tools/coverage/decision"
@@ -69,13 +68,6 @@ func instrument(decisions []decision.Decision, dir string, replace map[string]st
 		return err
 	}
 	return writeOverlay(texts, dir, replace)
-}
-
-// decisionLog returns the log file of the instrumented build in -out. Like the results of its sweeps,
-// it is named after the build, so a sweep that resumes finds both.
-func (c *command) decisionLog() (string, error) {
-	build, err := buildinfo.HashExecutable(table.Binary(c.out))
-	return filepath.Join(c.out, "decisions-"+build+".log"), err
 }
 
 // readRuns returns the part of a log that belongs to one sweep.

@@ -14,9 +14,8 @@ const (
 	runFile, runFunction = "scenarios/runner/runner.go", "Scenarios.Run"
 )
 
-// LogVariable is the environment variable that names the file to which an instrumented build
-// appends a line for each run. See ReadLog.
-const LogVariable = "SIMULACRUM_DECISION_LOG"
+// logNameSuffix follows the path of an instrumented build in the name of the file that names its log.
+const logNameSuffix = ".decisions"
 
 // recorderSource is the package that an instrumented build adds.
 //
@@ -34,6 +33,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime/pprof"
 	"slices"
 	"sync"
@@ -56,6 +56,15 @@ var (
 
 func init() { active.Store(new([]*run)) }
 
+var logFile = sync.OnceValue(func() string {
+	command, _ := os.Executable()
+	name, err := os.ReadFile(command + "` + logNameSuffix + `")
+	if err != nil {
+		return ""
+	}
+	return filepath.Join(filepath.Dir(command), string(name))
+})
+
 func Decided(i int) bool {
 	labels := currentLabels()
 	for _, r := range *active.Load() {
@@ -67,7 +76,7 @@ func Decided(i int) bool {
 }
 
 func Begin(scenario string, seed uint64, decisions int) (end func()) {
-	log := os.Getenv("` + LogVariable + `")
+	log := logFile()
 	if log == "" {
 		return func() {}
 	}

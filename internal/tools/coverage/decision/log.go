@@ -8,7 +8,10 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
+
+	"simulacrum/internal/buildinfo"
 )
 
 // Run identifies a run of a sweep.
@@ -20,7 +23,21 @@ type Run struct {
 // Log holds the indexes of the decisions that each run has reached.
 type Log map[Run][]int
 
-// ReadLog reads the file that LogVariable has named. A missing file is an empty log. A run that was
+// EnableLog makes an instrumented build append a line for each run to a file beside it, and returns
+// that file. Like the results of sweeps, it is named after the build, so a sweep that resumes finds both.
+//
+// The build reads the name from a file and not from its environment, because an interrupted sweep
+// prints a plain command with which to resume it. Those runs must be logged too.
+func EnableLog(command string) (file string, err error) {
+	build, err := buildinfo.HashExecutable(command)
+	if err != nil {
+		return "", err
+	}
+	name := "decisions-" + build + ".log"
+	return filepath.Join(filepath.Dir(command), name), os.WriteFile(command+logNameSuffix, []byte(name), 0o666)
+}
+
+// ReadLog reads the file that EnableLog has returned. A missing file is an empty log. A run that was
 // repeated, as for the report of a failure, counts once.
 func ReadLog(file string) (Log, error) {
 	text, err := os.ReadFile(file)

@@ -43,16 +43,13 @@ type Result struct {
 	CPU            time.Duration
 }
 
-// CountersIn returns the setting that makes a build with coverage counters write them to a folder.
-func CountersIn(folder string) string { return "GOCOVERDIR=" + folder }
-
-// Run runs the command at Binary(dir), with one more setting NAME=VALUE in its environment. A failed
-// run is no error, but a usage error or a crash of the process is.
-func Run(dir, setting string, args ...string) (Result, error) {
+// Run runs the command at Binary(dir), which writes its coverage counters, if any, to the folder
+// counters. A failed run is no error, but a usage error or a crash of the process is.
+func Run(dir, counters string, args ...string) (Result, error) {
 	cmd := exec.Command(Binary(dir), args...)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	cmd.Env = append(os.Environ(), setting)
+	cmd.Env = append(os.Environ(), "GOCOVERDIR="+counters)
 	err := cmd.Run()
 	state := cmd.ProcessState
 	code := state.ExitCode()
@@ -202,7 +199,7 @@ func (m *meter) readLayout() (layout, error) {
 		return l, err
 	}
 	profile, err := m.profile(func(counters string) error {
-		result, err := Run(m.dir, CountersIn(counters), "-list", "-json")
+		result, err := Run(m.dir, counters, "-list", "-json")
 		if err != nil {
 			return err
 		}
@@ -258,7 +255,7 @@ func (m *meter) renew(scenario string) (*Row, error) {
 
 // runSeeds sweeps seeds of the row's scenario, and adds their processor time to the row.
 func (m *meter) runSeeds(r *Row, seeds Seeds, counters, out string) error {
-	result, err := Run(m.dir, CountersIn(counters), "-scenario", r.Scenario, "-seeds", seeds.String(), "-jobs", "1", "-out", out)
+	result, err := Run(m.dir, counters, "-scenario", r.Scenario, "-seeds", seeds.String(), "-jobs", "1", "-out", out)
 	r.CPU += result.CPU
 	if result.Exit != 0 {
 		m.logMu.Lock()
