@@ -50,6 +50,7 @@ const (
 	StoreStalled           env.Probe = Prefix + "store stalled"
 	RefusedWithoutQuorum   env.Probe = Prefix + "request refused without a quorum"
 	EpochResigned          env.Probe = Prefix + "epoch resigned"
+	ShortLeaseAfterRestart env.Probe = Prefix + "short lease after a restart"
 	LeaseKindChanged       env.Probe = Prefix + "kind of lease changed"
 	CampaignWithdrawn      env.Probe = Prefix + "campaign withdrawn for a rival"
 	SlowStoreShedLease     env.Probe = Prefix + "lease moved off a slow store"

@@ -101,6 +101,7 @@ var table = []Rule{
 	{"A leaseholder without a quorum holds no requests", RefusedWithoutQuorum},
 	{"A node ends its own epoch only once its clock has passed all that it served", EpochResigned},
 	{"A node whose heartbeats fail uses expiration-based leases, and a change of kind never shortens a lease", LeaseKindChanged},
+	{"A restarted store takes expiration-based leases only for as long as it has been up", ShortLeaseAfterRestart},
 	{"Of two replicas that campaign at once, one withdraws", CampaignWithdrawn},
 	{"A store that is far slower than its peers sheds its leases", SlowStoreShedLease},
 	{"A lease is revoked before it is transferred", "replica: lease revoked, before transfer"},

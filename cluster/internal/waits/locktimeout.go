@@ -34,8 +34,8 @@ func (m *model) senderOf(ba *kv.BatchRequest) *sessionState {
 //   - A split, merge or lease transfer redirects the waiters. docs/sql.md lists this difference from
 //     PostgreSQL. CockroachDB also keeps the timer at the leaseholder, in lock_table_waiter.go.
 //   - The batch reaches its deadline. The gateway does not know how long it has waited for the current
-//     lock, and deducts the elapsed time only from a time-out that might otherwise never expire. This
-//     differs from PostgreSQL too, and docs/sql.md does not list it.
+//     lock, and deducts the elapsed time only from a time-out that might otherwise never expire. The
+//     manual lists that difference too.
 func (m *model) noteInterruptedWait(p *sessionState, attempt period, lockTimeout time.Duration, err *kv.Error) {
 	// An immediate refusal is due to a stale cache, and interrupts no wait.
 	redirected := err.Refused() && attempt.hasWaited()

@@ -82,9 +82,8 @@ type model struct {
 	// bypassesLease is set once a transaction may depend on the catalog's version itself, and so may wait
 	// for a stalled change. It has renewed its snapshot, or has locked the version to commit without a lease.
 	//
-	// This allowance has no source in either manual, and docs/sql.md lists only its cause: a transaction
-	// that begins with a lock sees what the previous holder has committed. CockroachDB's "Online Schema
-	// Changes" promises that queries do not wait. In PostgreSQL they do, but only for the changed table.
+	// docs/sql.md lists this as a difference. CockroachDB's "Online Schema Changes" promises that queries
+	// do not wait. In PostgreSQL they do, but only for the changed table.
 	bypassesLease bool
 }
 
