@@ -3,6 +3,7 @@ package replicas
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"simulacrum/checker"
@@ -14,7 +15,7 @@ type Divergence struct {
 	ledger *Ledger
 	first  point
 	a, b   Sample // the earliest sample of first, and the earliest with another digest
-	agreed *point // the highest earlier position at which their nodes had equal digests, or nil
+	agreed *point // the highest earlier position up to which their nodes are known to agree, or nil
 	// Nodes are those whose digest is not that of a majority. Without a majority they are all.
 	Nodes []string
 	// LastCorrect is when the first of those nodes was seen at the position agreed, or 0.
@@ -23,7 +24,7 @@ type Divergence struct {
 
 // Divergence returns the divergence of the group that differed first, and whether there is one.
 func (l *Ledger) Divergence() (d Divergence, found bool) {
-	equal, different := l.compared()
+	_, different := l.compared()
 	if len(different) == 0 {
 		return d, false
 	}
@@ -33,22 +34,51 @@ func (l *Ledger) Divergence() (d Divergence, found bool) {
 	d.a = l.samples[d.first][0]
 	d.b, _ = l.dissent(d.first)
 	d.Nodes = l.minority(d.first)
-	equal = slices.DeleteFunc(equal, func(p point) bool {
-		isSampled := func(node string) bool {
-			return slices.ContainsFunc(l.samples[p], func(s Sample) bool { return s.Node == node })
-		}
-		isEarlier := p.group == group && p.position < d.first.position
-		return !isEarlier || !isSampled(d.a.Node) || !isSampled(d.b.Node)
-	})
-	if len(equal) == 0 {
-		return d, true
-	}
-	agreed := slices.MaxFunc(equal, byPosition)
-	d.agreed = &agreed
-	if i := slices.IndexFunc(l.samples[agreed], func(s Sample) bool { return slices.Contains(d.Nodes, s.Node) }); i >= 0 {
-		d.LastCorrect = min(l.samples[agreed][i].At, d.At())
+	d.agreed = d.lastAgreement()
+	if d.agreed != nil {
+		samples := l.samples[*d.agreed]
+		i := slices.IndexFunc(samples, func(s Sample) bool { return slices.Contains(d.Nodes, s.Node) })
+		d.LastCorrect = min(samples[max(i, 0)].At, d.At())
 	}
 	return d, true
+}
+
+// lastAgreement returns the highest point before the divergence up to which its two nodes are known
+// to agree, or nil. Two nodes may never be sampled at one position, as when one has joined late. But
+// if each has agreed with a third node, they agree up to the lower of those two positions.
+func (d Divergence) lastAgreement() (last *point) {
+	ofA, ofB := d.agreementsOf(d.a.Node), d.agreementsOf(d.b.Node)
+	for _, node := range slices.Sorted(maps.Keys(ofA)) {
+		p, shared := ofB[node]
+		if ofA[node].position < p.position {
+			p = ofA[node]
+		}
+		isEarlier := shared && p.position < d.first.position
+		if isEarlier && (last == nil || p.position > last.position) {
+			last = &p
+		}
+	}
+	return last
+}
+
+// agreementsOf returns, by node, the highest point up to the divergence at which that node's digest
+// equals that of the given node. A node agrees with itself only where another node confirms it.
+func (d Divergence) agreementsOf(node string) map[string]point {
+	agreements := map[string]point{}
+	for _, p := range d.ledger.points {
+		samples := d.ledger.samples[p]
+		own := slices.IndexFunc(samples, func(s Sample) bool { return s.Node == node })
+		if own < 0 || p.group != d.first.group || p.position > d.first.position {
+			continue
+		}
+		equal := slices.DeleteFunc(slices.Clone(samples), func(s Sample) bool { return s.Digest != samples[own].Digest })
+		for _, s := range equal {
+			if len(equal) > 1 && p.position >= agreements[s.Node].position {
+				agreements[s.Node] = p
+			}
+		}
+	}
+	return agreements
 }
 
 // minority returns the nodes with a sample at a point that most samples there contradict, or do not confirm.
