@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"simulacrum/checker"
 	"simulacrum/internal/guarantee"
@@ -34,14 +33,13 @@ type Finding struct {
 	Detail int `json:"detail,omitempty"`
 	// Consequences are the anomalies that this one can explain. They have none of their own.
 	Consequences []Finding `json:"consequences,omitempty"`
+	// Aliases are the names of other anomalies of the run that seem to be the same incident, sorted. In
+	// another run with the same cause, one of them may come first.
+	Aliases []string `json:"aliases,omitempty"`
 }
 
-const (
-	// maxMessageRunes limits Finding.Message, which a sweep stores for every block.
-	maxMessageRunes = 300
-	// sameIncident is the time within which two messages about one promise count as one incident.
-	sameIncident = time.Second
-)
+// maxMessageRunes limits Finding.Message, which a sweep stores for every block.
+const maxMessageRunes = 300
 
 // anomalies returns the anomalies of all violations, in the order of the checks.
 func (r *Result) anomalies() (all []Finding) {
@@ -63,6 +61,9 @@ func anomaliesOf(v *Verdict, kinds []checker.Anomaly) []Finding {
 	for _, a := range kinds {
 		if a.At > 0 && (first.At == 0 || a.At < first.At) {
 			first.At = a.At
+		}
+		if anomaly := guarantee.Describe(a.Kind, v.Check); anomaly.IsOfHistory() {
+			first.addAliases(anomaly.Title)
 		}
 	}
 	quoted := slices.IndexFunc(v.Details, func(detail string) bool { return isQuotedBy(v.Summary, detail) })
@@ -101,14 +102,14 @@ func (f *Finding) describe(text, evidence string) {
 	anomaly := guarantee.Describe(f.Kind, f.Check)
 	f.Title, f.Message = anomaly.Title, shortLine(text)
 	f.Name = f.Title
-	hasOneMessage := anomaly.IsOfHistory() || f.LastCorrect > 0 // samples only differ
+	// These messages only count operations or list digests, which says nothing about the cause.
+	hasOneMessage := anomaly.IsOfHistory() || f.Kind == checker.DivergentReplicas || f.LastCorrect > 0
 	if words := pattern.OfMessage(text); words != "" && !hasOneMessage {
 		f.Name += ": " + words
 	}
-	// Many panics have one message, such as that of a nil pointer. The first frame follows it.
-	if lines := strings.SplitN(text, "\n", 3); f.Check == "panics" && len(lines) > 1 {
-		function, _, _ := strings.Cut(strings.TrimSpace(lines[1]), " ")
-		f.Name += ", in " + function[strings.LastIndexByte(function, '/')+1:]
+	// Many panics have one message, such as that of a nil pointer.
+	if function := pattern.InnermostFunction(text); f.Check == "panics" && function != "" {
+		f.Name += ", in " + function
 	}
 	if evidence != "" {
 		f.Name += ", " + evidence
@@ -130,92 +131,6 @@ func (f *Finding) evident() int64 { return cmp.Or(f.At, math.MaxInt64) }
 
 // began returns the earliest time at which the anomaly can have existed.
 func (f *Finding) began() int64 { return cmp.Or(f.LastCorrect, f.evident()) }
-
-// fold orders anomalies by when they began, and makes each a consequence of the first that explains it.
-// It drops repetitions, and orders the findings by their first evidence. The argument must be in the order of the checks.
-func fold(anomalies []Finding) (findings []Finding) {
-	anomalies = mergeHistoryChecks(anomalies)
-	slices.SortStableFunc(anomalies, func(a, b Finding) int { return cmp.Compare(a.began(), b.began()) })
-	var distinct []Finding
-	for _, a := range anomalies {
-		if !slices.ContainsFunc(distinct, func(d Finding) bool { return d.Name == a.Name && d.Exit == a.Exit }) {
-			distinct = append(distinct, a)
-		}
-	}
-	// An outage is dated from the first request that waits, which can be older than its cause. So
-	// violations of safety get their places first.
-	for _, exit := range []int{ExitSafety, ExitLiveness} {
-		for _, a := range distinct {
-			if a.Exit == exit {
-				findings = attach(findings, a)
-			}
-		}
-	}
-	slices.SortStableFunc(findings, func(a, b Finding) int { return cmp.Compare(a.Earliest().evident(), b.Earliest().evident()) })
-	return findings
-}
-
-// attach adds an anomaly to the consequences of the first finding that explains it, or else to the findings.
-func attach(findings []Finding, a Finding) []Finding {
-	i := slices.IndexFunc(findings, func(f Finding) bool { return f.explains(&a) })
-	if i < 0 {
-		return append(findings, a)
-	}
-	others := a.Consequences
-	a.Consequences = nil
-	findings[i].Consequences = slices.Concat(findings[i].Consequences, []Finding{a}, others)
-	return findings
-}
-
-// mergeHistoryChecks makes the anomalies of the history consequences of the first of them. Several checks
-// see the same wrong operations, and which of them is a moment earlier varies between runs with one cause.
-func mergeHistoryChecks(anomalies []Finding) (merged []Finding) {
-	first := -1
-	for _, a := range anomalies {
-		switch {
-		case !guarantee.Describe(a.Kind, a.Check).IsOfHistory():
-			merged = append(merged, a)
-		case first < 0:
-			first = len(merged)
-			merged = append(merged, a)
-		case a.Name != merged[first].Name:
-			merged[first].Consequences = append(merged[first].Consequences, a)
-		}
-	}
-	return merged
-}
-
-// explains reports whether another anomaly is probably a consequence of f, or f seen by another check.
-// Among violations of safety, the other one must not have begun before f.
-func (f *Finding) explains(other *Finding) bool {
-	cause, effect := f.scope(), other.scope()
-	if f.Event > 0 && f.Event == other.Event {
-		return true
-	}
-	if other.Exit == ExitLiveness && effect == guarantee.Progress {
-		canStall := f.Exit == ExitLiveness || cause != guarantee.Data && cause != guarantee.Feature
-		return canStall && f.began()-int64(sameIncident) <= other.evident()
-	}
-	if effect == guarantee.Process || f.began() > other.evident() {
-		return false // an exit has a message of its own, which must not be hidden
-	}
-	isNear := other.evident()-f.evident() <= int64(sameIncident)
-	switch cause {
-	case guarantee.Replicas:
-		return true
-	case guarantee.Internal:
-		return other.Check != f.Check || isNear || sharePlace(f.Message, other.Message)
-	case guarantee.Data:
-		return effect == guarantee.Data && other.Check != f.Check
-	}
-	return other.Kind == f.Kind && (other.At == f.At || isNear && other.Check != f.Check)
-}
-
-// sharePlace reports whether two messages begin with the same range or node.
-func sharePlace(a, b string) bool {
-	first, second := pattern.Names(a), pattern.Names(b)
-	return len(first) > 0 && len(second) > 0 && first[0] == second[0]
-}
 
 // Anomalies returns the findings, each followed by its consequences.
 func (r *Result) Anomalies() (all []Finding) {

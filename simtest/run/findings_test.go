@@ -1,11 +1,13 @@
 package run
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/simtest/internal/pattern"
 )
 
 func violation(check string, seconds int64, summary string, details ...string) Verdict {
@@ -28,6 +30,28 @@ func divergence(evidence string) Verdict {
 	v := violation("replicas", 20, "replicas differ")
 	v.LastCorrect, v.Evidence = int64(10*time.Second), evidence
 	return v
+}
+
+func inEvent(event uint64, v Verdict) Verdict {
+	v.Event = event
+	return v
+}
+
+// problems returns a violation that lists messages which begin with their times.
+func problems(check string, messages ...string) Verdict {
+	v := violation(check, 0, messages[0], messages...)
+	place, _ := pattern.CutPlace(messages[0])
+	v.At = int64(place.At)
+	return v
+}
+
+// symptoms returns different assertions of a program that fail at the given seconds.
+func symptoms(seconds ...float64) Verdict {
+	var messages []string
+	for i, s := range seconds {
+		messages = append(messages, fmt.Sprintf(`T+%gs c1: Always("promise %d") failed`, s, i))
+	}
+	return problems("assertions", messages...)
 }
 
 func judged(verdicts ...Verdict) *Result {
@@ -74,6 +98,30 @@ func TestConsequencesAreFolded(t *testing.T) {
 		{"an assertion explains later ones of its range", "invariants>invariants", []Verdict{assertions("T+9s event 2: r1: a log is cut")}},
 		{"and none of another range", "invariants invariants", []Verdict{assertions("T+9s event 2: r2: a log is cut")}},
 		{"a repetition is no finding", "invariants", []Verdict{assertions("T+9s event 2: r2: two leases")}},
+		{"an assertion explains others within a second", "invariants>invariants", []Verdict{assertions("T+5.5s event 2: r2: a log is cut")}},
+		{"and those of another check", "invariants>register", []Verdict{assertions("a note"), stale(30)}},
+		{"a repetition explains what the first cannot", "invariants>invariants", []Verdict{
+			problems("invariants", "T+5s event 1: r1: two leases", "T+9s event 2: r2: two leases", "T+20s event 3: r2: a log is cut")}},
+		{"a consequence explains what its cause cannot", "queries>well-formed>liveness", []Verdict{
+			violation("queries", 4, "rows differ"), violation("well-formed", 5, "an internal error"), stall("liveness", 9)}},
+		{"a check of the data does not explain its own later problem", "indexes indexes", []Verdict{
+			problems("indexes", "T+5s event 1: an entry is missing", "T+9s event 2: an entry is extra")}},
+		{"wrong data explains no watch", "register watch", []Verdict{stale(1), violation("watch", 9, "goes back")}},
+		{"a watch explains no outage", "watch liveness", []Verdict{violation("watch", 1, "goes back"), stall("liveness", 9)}},
+		{"an outage explains another", "waits>liveness", []Verdict{stall("liveness", 9), stall("waits", 2)}},
+		{"an outage may be dated a little before its cause", "panics>liveness", []Verdict{stall("liveness", 4), violation("panics", 5, "nil")}},
+		{"lost data explains a stale read", "data-loss>register", []Verdict{stale(9), violation("data-loss", 2, "r1 is lost")}},
+		{"one event is one finding", "invariants>panics", []Verdict{inEvent(7, violation("invariants", 5, "two leases")), inEvent(7, violation("panics", 5, "nil"))}},
+		{"checks of one feature within a second", "watch>watch-order", []Verdict{violation("watch", 4, "goes back"), violation("watch-order", 5, "has a gap")}},
+		{"and not later", "watch watch-order", []Verdict{violation("watch", 4, "goes back"), violation("watch-order", 6, "has a gap")}},
+		{"one check at one instant", "assertions>assertions", []Verdict{symptoms(4, 4)}},
+		{"and not a moment later", "assertions assertions", []Verdict{symptoms(4, 4.5)}},
+		{"a burst explains later symptoms and outages", "assertions assertions" + strings.Repeat(">assertions", 5) + ">liveness", []Verdict{
+			symptoms(1, 10, 11, 12, 13, 30), stall("liveness", 40)}},
+		{"and no exit", "assertions" + strings.Repeat(">assertions", 4) + " panics", []Verdict{symptoms(10, 11, 12, 13), violation("panics", 20, "nil")}},
+		{"a burst leaves out what precedes it after a gap", "assertions assertions" + strings.Repeat(">assertions", 4), []Verdict{symptoms(8, 10, 10.1, 10.2, 10.3)}},
+		{"a slow series is no burst", "assertions assertions assertions assertions", []Verdict{symptoms(10, 11, 12, 14)}},
+		{"an exit is no part of a burst", "assertions assertions assertions panics", []Verdict{symptoms(10, 11, 12), violation("panics", 13, "nil")}},
 		{"a note is no finding", "invariants", []Verdict{assertions("3 further problems are not shown.")}},
 	} {
 		if got := outline(judged(c.verdicts...)); got != c.want {
@@ -95,6 +143,53 @@ func TestFindingsAreNamedByTheirEvidence(t *testing.T) {
 	want := "Panic or unexpected exit: nil pointer, in a.F|Panic or unexpected exit: nil pointer, in b.G|Divergent replicas, after a power loss"
 	if got := strings.Join(names, "|"); got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestMessagesThatOnlyCountAreNotInNames(t *testing.T) {
+	for want, v := range map[string]Verdict{
+		"Stale read":         ofKind(checker.StaleRead, violation("register", 1, "not linearizable: 3 problems")),
+		"Divergent replicas": ofKind(checker.DivergentReplicas, violation("invariants", 1, "r2: n1 and n2 differ at applied index 7")),
+	} {
+		if got := judged(v).Findings[0].Name; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestKnownAnomalyDoesNotExcuseItsBurst(t *testing.T) {
+	r := judged(symptoms(10, 11, 12, 13))
+	if f := r.Findings[0]; f.Name != burstName || f.Aliases != nil || Known("promise 0").Exit(r) != ExitSafety {
+		t.Errorf("got %+v", f)
+	}
+}
+
+func TestAliases(t *testing.T) {
+	history := violation("register", 5, "not linearizable")
+	history.Anomalies = []checker.Anomaly{{Kind: checker.LostWrite}, {Kind: checker.StaleRead}}
+	for _, c := range []struct {
+		name, want string
+		verdicts   []Verdict
+	}{
+		{"the kinds of one history", "Stale read|Wrong timestamps", []Verdict{history, violation("witness", 30, "wrong order")}},
+		{"checks of the data, however late", "Lost write|Stale read", []Verdict{violation("indexes", 1, "an entry is missing"), history}},
+		{"checks of progress", "Replicas that did not converge: no progress", []Verdict{stall("liveness", 1), stall("convergence", 50)}},
+		{"an assertion a moment later", "Failed internal assertion: a log is cut", []Verdict{
+			problems("invariants", "T+5s event 1: r1: two leases", "T+5.5s event 2: r1: a log is cut", "T+9s event 3: r1: a vote is lost")}},
+		{"no outage after an exit", "", []Verdict{violation("panics", 5, "nil"), stall("liveness", 5)}},
+		{"no symptom of a divergence", "", []Verdict{divergence(""), violation("watch", 20, "goes back")}},
+	} {
+		if got := strings.Join(judged(c.verdicts...).Findings[0].Aliases, "|"); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+func TestBurstDatesADivergence(t *testing.T) {
+	for want, v := range map[time.Duration]Verdict{14 * time.Second: symptoms(11, 12, 13, 14), 20 * time.Second: symptoms(11, 12)} {
+		if got := judged(divergence(""), v).Findings[0].WrongBy(); got != int64(want) {
+			t.Errorf("got %v, want %v", time.Duration(got), want)
+		}
 	}
 }
 

@@ -3,7 +3,9 @@
 package pattern
 
 import (
+	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -12,6 +14,8 @@ import (
 const (
 	// maxWords is the length of a pattern. Later words are mostly the data of one occurrence.
 	maxWords = 16
+	// subjectWords is the number of words that say only what a message is about.
+	subjectWords = 4
 	// maxInput limits the bytes that are examined, since a message can quote megabytes.
 	maxInput = 2000
 )
@@ -27,8 +31,22 @@ var (
 	statement = regexp.MustCompile(`\b(?:SELECT|INSERT|UPSERT|UPDATE|DELETE|WITH|CREATE|ALTER|DROP|TRUNCATE|LOCK) .*?(, (?:although|but|and|which) |: |$)`)
 	// assertion matches a failed assertion of a program, which its name identifies.
 	assertion = regexp.MustCompile(`^\w+\("((?:[^"\\]|\\.)*)"\) failed`)
-	// keyValue matches a key with its value.
-	keyValue = regexp.MustCompile(`\S+ = \S+`)
+	// request matches the name of a request that is printed with its arguments, as in Put("k").
+	request = regexp.MustCompile(`(^|\s)[A-Z]\w*\(`)
+	// comparison matches a value and the one that was expected, after the words that say what was compared.
+	comparison = regexp.MustCompile(`^(.+?) (?:is|has) .*, want\b.*`)
+	// internalError matches an internal error of SQL, from its SQLSTATE on.
+	internalError = regexp.MustCompile(`: (XX\d{3} .+)`)
+	// sqlState matches the SQLSTATE with which a statement fails.
+	sqlState = regexp.MustCompile(`\bfail(?:s|ed) with (\d[0-9A-Z]{4}|[A-Z][0-9A-Z]\d{3})\b`)
+	// frame matches a line of a stack, and captures the function without the folders of its package.
+	frame = regexp.MustCompile(`(?m)^  (?:\S*/)?(\S+) \S+:\d+$`)
+	// receiver matches the type in the name of a method.
+	receiver = regexp.MustCompile(`\.\(\*?[^()]+\)`)
+	// logField matches the message or the error of a log line in JSON, which may be cut short.
+	logField = regexp.MustCompile(`"(?:msg|message|error|err)": ?"((?:[^"\\]|\\.)*)`)
+	// keyValue matches a key or a field with its value.
+	keyValue = regexp.MustCompile(`\S+ = \S+|\S+=\S*`)
 	prose    = regexp.MustCompile(`^"[\pL-]+(?:,? [\pL-]+){2,}`)
 	name     = regexp.MustCompile(`\b[a-z][0-9]+\b`)
 	severe   = regexp.MustCompile(`(?i)\b(?:err|error|errors|wrn|warn|warning|ftl|fatal|panic|failed|failure|cannot|unable|refused|denied|corrupt\w*|timed out)\b`)
@@ -51,34 +69,95 @@ func CutPlace(message string) (p Place, rest string) {
 	return Place{At: at, Event: m[2], Machine: m[3]}, message[len(m[0]):]
 }
 
-// OfMessage returns the pattern of the first line of a check's message. It omits SQL, and text in
-// brackets or quotes, except for quoted sentences. That of an assertion is its name.
+// OfMessage returns the pattern of the first line of a check's message. It omits what varies between
+// the occurrences of one bug: SQL, requests, values, and text in brackets or quotes, except for quoted
+// sentences. The pattern of an assertion is its name.
 func OfMessage(message string) string {
 	_, message = CutPlace(firstLine(message))
 	if m := assertion.FindStringSubmatch(message); m != nil {
 		return m[1]
 	}
-	var sentences []string
-	message = quotation.ReplaceAllStringFunc(message, func(quoted string) string {
+	// Whichever check has met an internal error, the error says what is wrong.
+	if m := internalError.FindStringSubmatch(message); m != nil {
+		message = m[1]
+	}
+	if start := strings.Index(message, `{"`); start >= 0 && logField.MatchString(message[start:]) {
+		message = message[:start] + logFields(message[start:])
+	}
+	if m := sqlState.FindStringSubmatchIndex(message); m != nil {
+		return strings.TrimSpace(ofSentence(message[:m[2]]) + " " + message[m[2]:m[3]] + " " + ofSentence(message[m[3]:]))
+	}
+	return ofSentence(message)
+}
+
+// ofSentence returns the pattern of a sentence that may quote data.
+func ofSentence(text string) string {
+	var quotes []string
+	text = quotation.ReplaceAllStringFunc(text, func(quoted string) string {
 		if prose.MatchString(quoted) {
-			sentences = append(sentences, quoted)
+			quotes = append(quotes, quoted)
 		}
 		return " "
 	})
-	for innermost.MatchString(message) {
-		message = innermost.ReplaceAllString(message, " ")
+	// One broken rule shows in many requests. But a short message says little more than its request.
+	if general := withoutBrackets(request.ReplaceAllString(text, "$1(")); len(words(general)) > subjectWords {
+		text = general
+	} else {
+		text = withoutBrackets(text)
 	}
-	message = statement.ReplaceAllString(message, "SQL$1")
-	message = keyValue.ReplaceAllString(message, " ")
+	text = statement.ReplaceAllString(text, "SQL$1")
+	text = comparison.ReplaceAllString(text, "$1 is wrong")
+	text = keyValue.ReplaceAllString(text, " ")
+	// A history prints the value of an absent key as "nothing".
+	text = strings.ReplaceAll(text, " as nothing", " as")
 	// What follows a semicolon is an example.
-	message, _, _ = strings.Cut(message, "; ")
-	// The sentences come first, because they are the most specific part.
-	return words(strings.Join(append(sentences, message), " "))
+	text, _, _ = strings.Cut(text, "; ")
+	// The quoted sentences come first, because they are the most specific part.
+	text = strings.Join(append(quotes, text), " ")
+	all := words(text)
+	// The second clause has the rule that is broken, so a long first one must not displace it.
+	if occurrence, rule, found := strings.Cut(text, ", although "); found && len(all) > maxWords {
+		subject := words(occurrence)
+		all = slices.Concat(subject[:min(len(subject), subjectWords)], []string{"...", "although"}, words(rule))
+	}
+	return join(all)
+}
+
+func withoutBrackets(text string) string {
+	for innermost.MatchString(text) {
+		text = innermost.ReplaceAllString(text, " ")
+	}
+	return text
+}
+
+// logFields returns the message and the error of a log line in JSON.
+func logFields(line string) string {
+	var fields []string
+	for _, m := range logField.FindAllStringSubmatch(line, -1) {
+		fields = append(fields, strings.ReplaceAll(m[1], `\"`, `"`))
+	}
+	return strings.Join(fields, ": ")
+}
+
+// OfError returns the pattern of a log line for the name of a finding. Unlike OfLog, it keeps only the
+// message and the error of a line in JSON, whose other fields describe one request.
+func OfError(line string) string {
+	return OfLog(cmp.Or(logFields(firstLine(line)), line))
+}
+
+// InnermostFunction returns the first function of the stack that follows a message, or "". It omits the
+// receiver of a method, since one bad call of an interface panics in each of its implementations.
+func InnermostFunction(text string) string {
+	m := frame.FindStringSubmatch(text)
+	if m == nil {
+		return ""
+	}
+	return receiver.ReplaceAllString(m[1], "")
 }
 
 // OfLog returns the pattern of a log line. It keeps quoted text, since structured logs quote their messages.
 func OfLog(line string) string {
-	return words(strings.NewReplacer(`"`, " ", "{", " ", "}", " ", "[", " ", "]", " ", ",", " ").Replace(firstLine(line)))
+	return join(words(strings.NewReplacer(`"`, " ", "{", " ", "}", " ", "[", " ", "]", " ", ",", " ").Replace(firstLine(line))))
 }
 
 // IsError reports whether a log line has the words of an error or a warning.
@@ -92,10 +171,9 @@ func firstLine(text string) string {
 	return strings.ToValidUTF8(text, "?")
 }
 
-// words returns the first words of a text that have no digit. A noun after a number loses its plural
+// words returns the words of a text that have no digit. A noun after a number loses its plural
 // ending, so that "1 key" and "2 keys" are equal.
-func words(text string) string {
-	var kept []string
+func words(text string) (kept []string) {
 	afterNumber := false
 	for word := range strings.FieldsSeq(text) {
 		hasDigit := strings.ContainsFunc(word, unicode.IsDigit)
@@ -104,9 +182,16 @@ func words(text string) string {
 			word = strings.TrimSuffix(word, "s")
 		}
 		afterNumber = hasDigit && word == ""
-		if !hasDigit && word != "" && len(kept) < maxWords {
+		if !hasDigit && word != "" {
 			kept = append(kept, word)
 		}
 	}
-	return strings.Join(kept, " ")
+	return kept
+}
+
+// join returns the pattern that begins with the words. A list of numbers or names leaves one of its
+// words for each element, so a word that repeats counts once.
+func join(words []string) string {
+	words = slices.Compact(words)
+	return strings.Join(words[:min(len(words), maxWords)], " ")
 }
