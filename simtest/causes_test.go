@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/run"
@@ -115,10 +117,15 @@ func TestOutageShowsRepeatedErrors(t *testing.T) {
 	}
 }
 
-func TestRepeatedErrorCountsFromTheHealing(t *testing.T) {
-	output := "T+1s  failed to dial\nT+2s  failed to dial\nT+6s  bad snapshot 1: error\nT+7s  bad snapshot 2: error\nT+8s  failed to dial\n"
-	if line := repeatedError("n1", []byte(output), 5e9); line == nil || line.Pattern != "bad snapshot error" {
-		t.Errorf("got %v", line)
+func TestOutageIsNamedByTheErrorThatOnlyItsNodeRepeats(t *testing.T) {
+	outputs := map[string]string{
+		"n1": "T+1s  failed to dial\nT+2s  failed to dial\nT+6s  bad snapshot 1: error\nT+7s  bad snapshot 2: error\nT+8s  failed to dial\n" +
+			"T+8s  error: n5 is down\nT+9s  error: n5 is down\n",
+		"n2": "T+1s  error: n5 is down\n",
+	}
+	output := func(node string) []byte { return []byte(outputs[node]) }
+	if got := errorEvidence("n1", []string{"n1", "n2"}, output, 5e9); got != "with the error bad snapshot error" {
+		t.Errorf("got %q", got)
 	}
 }
 
@@ -129,16 +136,51 @@ func TestUnusualGoroutinesComeFirst(t *testing.T) {
 	}
 }
 
-func TestDamageIsTheEvidenceOfALaterDivergence(t *testing.T) {
+func TestFaultsOfItsNodesAreTheEvidenceOfADivergence(t *testing.T) {
 	state := func(_ env.Task, c *Client, node string) ([]ReplicaState, error) {
 		position := uint64(time.Duration(c.run.Sim.Now()) / time.Second)
 		return []ReplicaState{{Position: position, Digest: fmt.Sprint(node == "n3" && position >= 5)}}, nil
 	}
-	for node, want := range map[string]string{"n3": "after file-damage of *.blk", "n1": "after a restart"} {
-		s := operated(t, Operator{Replicas: &Replicas{State: state}}, "at T+1s file-damage "+node+" for 1s files=*.blk damage=flipped\nat T+4.5s crash n3 for 100ms")
+	const damage, crash = " for 1s files=*.blk damage=flipped\n", "at T+4.5s crash n3 for 100ms"
+	for plan, want := range map[string]string{
+		"at T+1s file-damage n3" + damage + crash:                                                   ", after file-damage of *.blk",
+		"at T+1s file-damage n1" + damage + crash:                                                   ", after a restart",
+		"at T+4.2s power-loss n3 for 100ms\n" + crash:                                               ", after a power loss",
+		"at T+1s power-loss n3 for 100ms\nat T+4.5s crash n1 for 100ms\nat T+6s crash n3 for 100ms": "",
+	} {
+		s := operated(t, Operator{Replicas: &Replicas{State: state}}, plan)
 		s.Node = func(_ env.Task, e env.Env) error { return WriteFile(e.FS(), "1.blk", []byte("data")) }
-		if r := expectVerdict(t, s, run.ExitSafety, "position 5"); r.Findings[0].Name != "Divergent replicas, "+want {
-			t.Errorf("with damage to %s, the finding is %q", node, r.Findings[0].Name)
+		if r := expectVerdict(t, s, run.ExitSafety, "position 5"); r.Findings[0].Name != "Divergent replicas"+want {
+			t.Errorf("with the plan %q, the finding is %q", plan, r.Findings[0].Name)
+		}
+	}
+}
+
+// n3 differs from T+2s on, but only from T+6s on is it seen at the position of another node.
+func TestFaultAfterABurstIsNoEvidenceOfADivergence(t *testing.T) {
+	state := func(_ env.Task, c *Client, node string) ([]ReplicaState, error) {
+		second := uint64(time.Duration(c.run.Sim.Now()) / time.Second)
+		differs := node == "n3" && second >= 2
+		if differs && second < 6 {
+			return nil, env.ErrRefused
+		}
+		return []ReplicaState{{Position: second, Digest: fmt.Sprint(differs)}}, nil
+	}
+	for anomalies, want := range map[int]string{1: "Divergent replicas, after a power loss", 4: "Divergent replicas"} {
+		s := operated(t, Operator{Replicas: &Replicas{State: state, Every: time.Second}}, "at T+4.5s power-loss n3 for 100ms")
+		s.Client = func(env.Task, *Client) error { return nil }
+		s.CheckOnce = true
+		s.Check = func(*history.History) []checker.Verdict {
+			v := checker.Verdict{Check: "promises", Valid: checker.Violation, Summary: "T+3s c1: Always(\"promise 0\") failed"}
+			for i := range anomalies {
+				v.Details = append(v.Details, fmt.Sprintf(`T+%gs c1: Always("promise %d") failed`, 3+float64(i)/4, i))
+			}
+			v.AddAnomaly("failed-program-assertion", int64(3*time.Second))
+			return []checker.Verdict{v}
+		}
+		r := expectVerdict(t, s, run.ExitSafety, "position 6")
+		if !slices.ContainsFunc(r.Findings, func(f run.Finding) bool { return f.Name == want }) {
+			t.Errorf("with %d anomalies, want %q in %+v", anomalies, want, r.Findings)
 		}
 	}
 }

@@ -15,7 +15,6 @@ import (
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
-	"simulacrum/simtest/internal/replicas"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 	"simulacrum/simtest/world"
@@ -135,6 +134,8 @@ type deployment struct {
 	calmFrom   time.Duration    // when the faults had healed, and the operator's requests had drained
 	quietEnd   sim.Time         // of the wait for the replicas, if the clients stop at healing
 	clientsEnd sim.Time         // of the clients' final operations
+
+	outcome *harness.Outcome // nil until Judge
 
 	testsCheck bool     // see System.testsCheck
 	warnings   []string // of judgeDeaths and the monitor
@@ -263,13 +264,14 @@ func (d *deployment) doubtLiveness(o *harness.Outcome, verdicts []checker.Verdic
 // Judge implements harness.Deployment.
 func (d *deployment) Judge(o *harness.Outcome) []checker.Verdict {
 	o.Deaths, o.Reporter = slices.DeleteFunc(d.world.Deaths(), world.ByNemesis), d
+	d.outcome = o
 	verdicts := append(d.judgeHistory(o), d.judgeDeaths(o)...)
 	if d.operator != nil {
 		verdicts = append(verdicts, d.operator.verdicts()...)
 	}
 	for i := range verdicts {
-		if v := &verdicts[i]; v.Check == replicas.Check && v.Valid == checker.Violation {
-			v.Evidence = divergenceEvidence(o, v)
+		if v := &verdicts[i]; isDivergence(*v) {
+			v.Evidence = divergenceEvidence(o, v, time.Duration(v.Since))
 		}
 	}
 	if d.monitor == nil {
@@ -368,6 +370,7 @@ func (d *deployment) Summarize(out *run.Result) {
 	}
 	if d.operator != nil {
 		d.operator.summarize(out)
+		narrowDivergence(d.outcome, out)
 	}
 }
 

@@ -12,12 +12,34 @@ import (
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/internal/replicas"
+	"simulacrum/simtest/run"
 )
 
-// divergenceEvidence returns the gravest thing that happened to the differing replicas while they began
-// to differ. Digests say nothing about a cause, so a sweep distinguishes divergences by this.
-func divergenceEvidence(o *harness.Outcome, v *checker.Verdict) string {
-	from, to := time.Duration(v.LastCorrect), time.Duration(v.Since)
+// narrowDivergence renews the evidence of a divergence, now that the run's findings show by when the
+// replicas differed. A fault after that time cannot be the cause.
+func narrowDivergence(o *harness.Outcome, out *run.Result) {
+	checked := slices.IndexFunc(o.Verdicts, isDivergence)
+	shown := slices.IndexFunc(out.Verdicts, func(v run.Verdict) bool { return v.Check == replicas.Check })
+	if checked < 0 || shown < 0 {
+		return
+	}
+	v := &o.Verdicts[checked]
+	out.Judge()
+	for _, f := range out.Findings {
+		if f.Check == replicas.Check && f.WrongBy() < f.At {
+			out.Verdicts[shown].Evidence = divergenceEvidence(o, v, time.Duration(f.WrongBy()))
+		}
+	}
+}
+
+func isDivergence(v checker.Verdict) bool {
+	return v.Check == replicas.Check && v.Valid == checker.Violation
+}
+
+// divergenceEvidence returns the gravest thing that happened to the differing replicas between their last
+// agreement and a time. Digests say nothing about a cause, so a sweep distinguishes divergences by this.
+func divergenceEvidence(o *harness.Outcome, v *checker.Verdict, to time.Duration) string {
+	from := time.Duration(v.LastCorrect)
 	var powerLoss, restart, members string
 	for _, f := range o.Faults {
 		for _, each := range f.Each() {
@@ -79,7 +101,7 @@ const (
 // Samples are requests, so they change the run from the first added one on, and the divergence may not
 // recur. A later start keeps more of the run.
 func (d *deployment) Annotate(o *harness.Outcome) {
-	i := slices.IndexFunc(o.Verdicts, func(v checker.Verdict) bool { return v.Check == replicas.Check && v.Valid == checker.Violation })
+	i := slices.IndexFunc(o.Verdicts, isDivergence)
 	if i < 0 || d.operator == nil || d.operator.replicas == nil || o.Setup.Unrepeatable {
 		return
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // describeStall adds the goroutines of the programs to a violation of liveness. If the check blames a
-// node, the evidence is the damage to its data, or else the error that it has repeated since the healing.
+// node, the evidence is the damage to its data, or else an error that it repeats.
 func (d *deployment) describeStall(o *harness.Outcome, v *checker.Verdict) {
 	var nodes []string
 	for _, node := range d.world.Topology().All() {
@@ -24,23 +24,31 @@ func (d *deployment) describeStall(o *harness.Outcome, v *checker.Verdict) {
 	if len(named) > 0 {
 		blamed = named[0]
 		v.Evidence = damageEvidence(o, named[:1], time.Duration(o.End))
-		if line := repeatedError(blamed, d.world.Output(blamed), sim.Time(o.Healed)); line != nil && v.Evidence == "" {
-			v.Evidence = "with the error " + line.Pattern
+		if v.Evidence == "" {
+			v.Evidence = errorEvidence(blamed, nodes, d.world.Output, sim.Time(o.Healed))
 		}
 	}
 	v.Details = append(v.Details, "what the goroutines wait for at the end of the run, the unusual ones first:\n"+unusualFirst(d.monitor.Stacks(), blamed))
 }
 
-// repeatedError returns the last error that a node's output has several times from a time on, or nil.
-func repeatedError(node string, output []byte, from sim.Time) *timeline.LogLine {
+// errorEvidence describes the last error that a node has repeated since the healing, and that no other
+// node has ever written. It returns "" if there is none.
+func errorEvidence(blamed string, nodes []string, output func(node string) []byte, healed sim.Time) string {
 	var logs timeline.Logs
-	for line := range strings.Lines(string(output)) {
-		stamp, text, _ := strings.Cut(line, "  ")
-		if place, _ := pattern.CutPlace(stamp + ": "); sim.Time(place.At) >= from {
-			logs.Add(sim.Time(place.At), node, text)
+	for _, node := range nodes {
+		for line := range strings.Lines(string(output(node))) {
+			stamp, text, _ := strings.Cut(line, "  ")
+			place, _ := pattern.CutPlace(stamp + ": ")
+			if at := sim.Time(place.At); at >= healed || node != blamed {
+				logs.Add(at, node, text)
+			}
 		}
 	}
-	return logs.RepeatedError(node)
+	line := logs.OwnRepeatedError(blamed)
+	if line == nil {
+		return ""
+	}
+	return "with the error " + pattern.OfError(line.Text)
 }
 
 // unusualFirst reorders the text of Monitor.Stacks. Most goroutines are idle workers that each node has, so

@@ -62,8 +62,23 @@ func (l *Logs) AddLater(node, text string) {
 }
 
 // RepeatedError returns the last error of a node that it wrote several times, or nil.
-func (l *Logs) RepeatedError(node string) (last *LogLine) {
+func (l *Logs) RepeatedError(node string) *LogLine { return lastRepeatedError(l.lines, node) }
+
+// OwnRepeatedError is like RepeatedError, but omits the errors that another node wrote too. Those, such as
+// that a removed peer is down, do not say why this node fails.
+func (l *Logs) OwnRepeatedError(node string) *LogLine {
+	ofOthers := map[string]bool{} // looked up only
 	for _, line := range l.lines {
+		if line.Node != node && pattern.IsError(line.Text) {
+			ofOthers[pattern.OfError(line.Text)] = true
+		}
+	}
+	isShared := func(line *LogLine) bool { return ofOthers[pattern.OfError(line.Text)] }
+	return lastRepeatedError(slices.DeleteFunc(slices.Clone(l.lines), isShared), node)
+}
+
+func lastRepeatedError(lines []*LogLine, node string) (last *LogLine) {
+	for _, line := range lines {
 		isRepeatedError := line.Node == node && line.Times >= minRepetitions && pattern.IsError(line.Text)
 		if isRepeatedError && (last == nil || line.At >= last.At) {
 			last = line
