@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"simulacrum/simtest/internal/analysis"
 	"simulacrum/simtest/run"
@@ -24,9 +25,12 @@ type finding struct {
 	group     failureGroup
 	rank      int  // of its run.Class
 	isTriaged bool // its runs have one
+	// joined are the findings that are probably other names of this one.
+	joined []*finding
 }
 
 // findings merges the scenarios' groups, and orders them by class, gravity and frequency. Known ones come last.
+// A group that has joined another is listed only there.
 func (sum *summary) findings() []*finding {
 	type key struct {
 		signature string
@@ -51,9 +55,16 @@ func (sum *summary) findings() []*finding {
 			f.Injected = r.Triage.Class == run.ClassError || r.Triage.Class == run.ClassDelay
 		}
 	}
-	return slices.SortedFunc(maps.Values(all), func(a, b *finding) int {
+	sorted := slices.SortedFunc(maps.Values(all), func(a, b *finding) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), graverFirst(a.Exit, b.Exit), cmp.Compare(b.Failed, a.Failed), cmp.Compare(a.signature, b.signature))
 	})
+	for _, f := range sorted {
+		if f.group.PartOf != "" {
+			whole := all[key{f.group.PartOf, f.Known}]
+			whole.joined = append(whole.joined, f)
+		}
+	}
+	return slices.DeleteFunc(sorted, func(f *finding) bool { return f.group.PartOf != "" })
 }
 
 func (f *finding) add(t *tally, g failureGroup) {
@@ -64,6 +75,7 @@ func (f *finding) add(t *tally, g failureGroup) {
 	}
 	f.group = f.group.plus(g)
 	f.Name, f.Known = g.Name, g.Known
+	f.After, f.Without = f.group.After, f.group.Without
 	if g.Known {
 		f.rank = len(classes) + 1
 	}
@@ -119,25 +131,36 @@ func (s *sweeping) findings(sum *summary) (all []analysis.Finding) {
 			}
 		}
 		if repeatable {
-			s.addShrunk(f, shrinkable[f.signature])
+			s.addShrunk(f, shrinkable[strings.TrimSuffix(f.signature, splitSuffix+f.After)])
+		}
+		for _, j := range f.joined {
+			f.Aliases = append(f.Aliases, analysis.Alias{Name: j.Name, Failed: j.Failed, Command: s.commandOfFinding(sum, j)})
 		}
 		all = append(all, f.Finding)
 	}
 	return all
 }
 
+// commandOfFinding returns the command that repeats the smallest run of a finding.
+func (s *sweeping) commandOfFinding(sum *summary, f *finding) string {
+	example := *sum.resultOf(f.Smallest)
+	example.Exit = f.Exit
+	return s.reproduce(&example)
+}
+
 // addShrunk replaces the example of a finding by the stored shrunk form of one of its runs, if that
 // still has the anomaly. If none was shrunk yet, it adds the command that does so.
 func (s *sweeping) addShrunk(f *finding, shrinkable []*run.Result) {
 	for _, original := range shrinkable {
+		goal := shrink.GoalOf(original, s.known(original.Scenario))
+		if !f.group.admits(original, goal.Finding) {
+			continue
+		}
 		small := s.shrunk[s.trialOf(original)]
 		if small == nil {
 			f.ShrinkCommand = s.command() + " -shrink"
-		}
-		if small == nil {
 			continue
 		}
-		goal := shrink.GoalOf(original, s.known(original.Scenario))
 		if !goal.IsMet(small) {
 			continue
 		}

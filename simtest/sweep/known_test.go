@@ -35,7 +35,7 @@ func (hiddenBug) Run(q run.Request) (*run.Result, error) {
 	return &run.Result{Scenario: q.Scenario, Seed: q.Seed, Trace: "0000000000000001", Verdicts: []run.Verdict{v}}, nil
 }
 
-func sweepHiddenBug(t *testing.T, runner hiddenBug, args ...string) (text string, exit int) {
+func sweepRunner(t *testing.T, runner run.Runner, args ...string) (text string, exit int) {
 	t.Helper()
 	o, err := flags.Parse(append([]string{"-seeds", "1-7", "-jobs", "1", "-out", t.TempDir()}, args...))
 	if err != nil {
@@ -66,7 +66,7 @@ func TestKnownFindingsAndFailFast(t *testing.T) {
 		{name: "stop at once", args: []string{"-fail-fast"}, exit: run.ExitSafety, want: []string{"6 runs were skipped: -fail-fast"}},
 		{name: "stop at a new finding", known: "too early", args: []string{"-fail-fast"}, exit: run.ExitSafety, want: []string{"4 runs were skipped: -fail-fast"}},
 	} {
-		text, exit := sweepHiddenBug(t, hiddenBug{known: c.known}, c.args...)
+		text, exit := sweepRunner(t, hiddenBug{known: c.known}, c.args...)
 		for _, want := range c.want {
 			if exit != c.exit || !strings.Contains(text, want) {
 				t.Errorf("%s: exit code %d, want %d and %q in\n%s", c.name, exit, c.exit, want, text)
@@ -77,15 +77,15 @@ func TestKnownFindingsAndFailFast(t *testing.T) {
 
 func TestFailFastSeesStoredFailures(t *testing.T) {
 	out := t.TempDir()
-	sweepHiddenBug(t, hiddenBug{}, "-fail-fast", "-out", out)
-	if text, _ := sweepHiddenBug(t, hiddenBug{}, "-fail-fast", "-out", out); !strings.Contains(text, "6 runs were skipped") {
+	sweepRunner(t, hiddenBug{}, "-fail-fast", "-out", out)
+	if text, _ := sweepRunner(t, hiddenBug{}, "-fail-fast", "-out", out); !strings.Contains(text, "6 runs were skipped") {
 		t.Error(text)
 	}
 }
 
 func TestKnownFindingsAreSkippedTestsAndStillViolations(t *testing.T) {
 	out := t.TempDir()
-	sweepHiddenBug(t, hiddenBug{known: "too early"}, "-out", out, "-junit", filepath.Join(out, "junit.xml"))
+	sweepRunner(t, hiddenBug{known: "too early"}, "-out", out, "-junit", filepath.Join(out, "junit.xml"))
 	for file, want := range map[string]string{"junit.xml": `tests="7" failures="2"`, markdownName: "known safety violation", pageName: "it is known"} {
 		if text, err := os.ReadFile(filepath.Join(out, file)); err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("%s lacks %q: %v", file, want, err)

@@ -14,7 +14,7 @@ import (
 // maxExplainedNames limits the consequences that are printed for a finding.
 const maxExplainedNames = 3
 
-// printFindings prints each group of failures once, with its count and its smallest run.
+// printFindings prints each group of failures once, with its count, its smallest run and its other names.
 func (s *sweeping) printFindings(w io.Writer, sum *summary) {
 	findings := slices.DeleteFunc(sum.findings(), func(f *finding) bool { return f.isTriaged })
 	for i, f := range findings[:min(len(findings), maxPageGroups)] {
@@ -29,10 +29,16 @@ func (s *sweeping) printFindings(w io.Writer, sum *summary) {
 			fmt.Fprintf(w, "  finding: %s\n", f.group.Name)
 		}
 		fmt.Fprintf(w, "  in %d of %s%s\n", f.Failed, checker.Plural(f.Runs, "run"), f.seeds())
+		if split := f.Split(); split != "" {
+			fmt.Fprintf(w, "  %s\n", split)
+		}
 		if !f.Known {
 			s.printExample(w, f, &example, i < maxExplained)
 		}
 		fmt.Fprintf(w, "  %s\n", s.reproduce(&example))
+		for _, j := range f.joined {
+			fmt.Fprintf(w, "  also as: %s\n    in %d of %s%s\n    %s\n", j.Name, j.Failed, checker.Plural(j.Runs, "run"), j.seeds(), s.commandOfFinding(sum, j))
+		}
 	}
 	if more := len(findings) - maxPageGroups; more > 0 {
 		fmt.Fprintf(w, "\n... and %d more: -json lists them\n", more)

@@ -10,7 +10,7 @@ import (
 	"simulacrum/simtest/run"
 )
 
-// maxConsequences limits the consequences that a group names.
+// maxConsequences limits the consequences and the aliases that a group names.
 const maxConsequences = 20
 
 // failureGroup summarizes the runs of one scenario that have the same finding, or another failure with
@@ -26,8 +26,21 @@ type failureGroup struct {
 	Consequences []string `json:"consequences,omitempty"`
 	// CommonFaults are the kinds of faults that may have caused the failure in each of the runs.
 	CommonFaults []string `json:"common_faults,omitempty"`
-	// Known is set in the final output if the user has named the finding.
+	// Aliases counts, by name, the runs in which the finding had that alias.
+	Aliases map[string]int `json:"aliases,omitempty"`
+	// Parts divides the runs by the lasting kinds of faults that may have caused them, which the key
+	// lists. Their examples have no details. The final output has no parts.
+	Parts map[string]failureGroup `json:"parts,omitempty"`
+
+	// The following fields are set only in the final output.
+
+	// Known is set if the user has named the finding.
 	Known bool `json:"known,omitempty"`
+	// After or Without is the kind of fault by which the runs of the finding were split.
+	After   string `json:"after,omitempty"`
+	Without string `json:"without,omitempty"`
+	// PartOf is the signature of the group that this one has joined.
+	PartOf string `json:"part_of,omitempty"`
 }
 
 // plus returns the group of the runs of both. Only the receiver may be empty.
@@ -42,7 +55,36 @@ func (g failureGroup) plus(other failureGroup) failureGroup {
 	g.Seeds = lowest(g.Seeds, other.Seeds, maxListedSeeds)
 	g.Consequences = lowest(g.Consequences, other.Consequences, maxConsequences)
 	g.CommonFaults = slices.DeleteFunc(slices.Clone(g.CommonFaults), func(kind string) bool { return !slices.Contains(other.CommonFaults, kind) })
+	g.Aliases = addAliases(g.Aliases, other.Aliases)
+	g.Parts = addParts(g.Parts, other.Parts)
+	// Scenarios may split a finding differently.
+	if g.Without != other.Without {
+		g.Without = ""
+	}
 	return g
+}
+
+// addAliases returns the sums of two counts, for the lowest names.
+func addAliases(a, b map[string]int) (sums map[string]int) {
+	for _, name := range lowest(slices.Collect(maps.Keys(a)), slices.Collect(maps.Keys(b)), maxConsequences) {
+		if sums == nil {
+			sums = map[string]int{}
+		}
+		sums[name] = a[name] + b[name]
+	}
+	return sums
+}
+
+// addParts returns the parts of the runs of two groups. It changes neither, since summaries share them.
+func addParts(a, b map[string]failureGroup) map[string]failureGroup {
+	if len(a) == 0 {
+		return b
+	}
+	sums := maps.Clone(a)
+	for kinds, part := range b {
+		sums[kinds] = sums[kinds].plus(part)
+	}
+	return sums
 }
 
 // lowest returns the n lowest elements of the union of two lists, which do not depend on the order of merges.
@@ -94,6 +136,12 @@ func groupsOf(r *run.Result) map[string]failureGroup {
 		for _, c := range f.Consequences {
 			g.Consequences = lowest(g.Consequences, []string{c.Name}, maxConsequences)
 		}
+		for _, alias := range f.Aliases {
+			g.Aliases = addAliases(g.Aliases, map[string]int{alias: 1})
+		}
+		part := g
+		part.Smallest.Details = nil
+		g.Parts = map[string]failureGroup{strings.Join(lastingKinds(g.CommonFaults), " "): part}
 		groups[signatureOfFinding(f)] = g
 	}
 	return groups

@@ -120,9 +120,7 @@ func (s *sweeping) run() (int, []junitSuite, error) {
 // makeMissing makes the runs that have no result, and then the reports of failures that lack one.
 func (s *sweeping) makeMissing() {
 	if s.opts.FailFast {
-		stored := s.results.summary()
-		s.excuseKnown(stored)
-		s.failedFast = stored.Exit != run.ExitOK
+		s.failedFast = s.groupedSummary().Exit != run.ExitOK
 	}
 	if s.opts.Budget > 0 {
 		s.deadline = s.console.Now().Add(s.opts.Budget)
@@ -143,8 +141,7 @@ func (s *sweeping) makeMissing() {
 
 // judged returns the summary with its exit code. The caller holds s.mu if there are workers.
 func (s *sweeping) judged() *summary {
-	sum := s.results.summary()
-	s.excuseKnown(sum)
+	sum := s.groupedSummary()
 	sum.judge(!s.trials.sharded)
 	sum.Exit = s.account(sum).Exit()
 	sum.Outcome = run.Outcomes[sum.Exit]
@@ -350,8 +347,7 @@ func (s *sweeping) make(t trial, lineage *run.Lineage, report reportKind) (*run.
 // unreported returns the failures that need a report and have none: the examples of the findings, and the
 // failures that the last line and the annotations name. Shards and blocks write no reports, since each takes 2 MB.
 func (s *sweeping) unreported() []*run.Result {
-	sum := s.results.summary()
-	s.excuseKnown(sum)
+	sum := s.groupedSummary()
 	list := s.pageExamples(sum)
 	for _, r := range shown(slices.DeleteFunc(s.newFailures(sum), s.trials.isGrouped)) {
 		if !slices.Contains(list, r) {

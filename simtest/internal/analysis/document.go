@@ -98,6 +98,10 @@ type Finding struct {
 	Scenarios    []string
 	// CommonFaults are the kinds of faults that may have caused the failure in each of the failed runs.
 	CommonFaults []string
+	// After or Without is the kind of fault by which the runs with this Name were split.
+	After, Without string
+	// Aliases are the findings that probably have the same cause. Failed does not count their runs.
+	Aliases []Alias
 
 	// Smallest is the failed run with the fewest faults.
 	Smallest Run
@@ -107,6 +111,13 @@ type Finding struct {
 	// Shrunk is set if the example is the result of shrinking Smallest, and ShrinkCommand if it could be.
 	Shrunk        bool
 	ShrinkCommand string
+}
+
+// Alias is another name under which the cause of a finding has shown.
+type Alias struct {
+	Name    string
+	Failed  int
+	Command string // repeats its smallest run
 }
 
 // Example is the part of a failed run's result that a finding shows.

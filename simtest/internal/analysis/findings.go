@@ -89,6 +89,17 @@ func (f Finding) Title() string {
 	return f.Anomaly
 }
 
+// Split returns how the finding's runs differ from the others with its name, or "".
+func (f Finding) Split() string {
+	switch {
+	case f.After != "":
+		return "only the runs after " + f.After + ", on which this finding mostly depends"
+	case f.Without != "":
+		return "only the runs without " + f.Without + ", which probably have another cause"
+	}
+	return ""
+}
+
 // Refutes describes what the example violates, with its other anomalies. It returns "" if nothing.
 func (f Finding) Refutes() string {
 	if !f.IsViolation() || f.Example == nil || len(f.Example.Violated) == 0 {

@@ -68,7 +68,14 @@ func (d *Document) Markdown() string {
 		if f.Known {
 			outcome = "known " + outcome
 		}
-		findings = append(findings, []string{f.Title(), outcome + ": " + f.Reason, d.Share(f), d.Name(f.Smallest), f.Command})
+		reason := outcome + ": " + f.Reason
+		if split := f.Split(); split != "" {
+			reason += " (" + split + ")"
+		}
+		for _, alias := range f.Aliases {
+			reason += "; also as: " + alias.Name
+		}
+		findings = append(findings, []string{f.Title(), reason, d.Share(f), d.Name(f.Smallest), f.Command})
 	}
 	writeTable(w, findings, maxMarkdownFindings)
 	matrix := [][]string{{"guarantee", "all " + d.Units()}}

@@ -1,4 +1,4 @@
-// Package fisher computes how many passing runs show that a failure is gone.
+// Package fisher applies Fisher's exact test to runs, as in how many passing ones show that a failure is gone.
 package fisher
 
 import (
@@ -24,4 +24,22 @@ func PassesNeeded(failed, runs int) int {
 		}
 		return chance <= 1-Confidence
 	})
+}
+
+// AtLeast returns the chance that at least hits of a random sample of runs have a property, which
+// marked of all runs have. That is the one-sided p-value of Fisher's exact test.
+func AtLeast(hits, sample, marked, all int) (chance float64) {
+	for k := max(hits, sample-(all-marked)); k <= min(sample, marked); k++ {
+		chance += math.Exp(logChoose(marked, k) + logChoose(all-marked, sample-k) - logChoose(all, sample))
+	}
+	return chance
+}
+
+// logChoose returns the logarithm of the binomial coefficient.
+func logChoose(n, k int) float64 {
+	logFactorial := func(n int) float64 {
+		log, _ := math.Lgamma(float64(n + 1))
+		return log
+	}
+	return logFactorial(n) - logFactorial(k) - logFactorial(n-k)
 }
