@@ -23,8 +23,8 @@ const (
 var (
 	// place matches the start of a message that says where it arose, as in `T+1.5s event 7 on n1 in "task": `.
 	place = regexp.MustCompile(`^T\+([0-9.]+s)(?: event (\d+))?(?: (?:on )?([\w-]+)(?: in "[^"]*")?)?: `)
-	// quotation matches a string of Go or of SQL. An apostrophe within a word starts none.
-	quotation = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\B'[^']*'\B`)
+	// quotation matches a string of Go or of SQL. A quote or an apostrophe within a word starts none.
+	quotation = regexp.MustCompile(`\B"(?:[^"\\]|\\.)*"|\B'[^']*'\B`)
 	// innermost matches brackets that contain no others, including those of a half-open span.
 	innermost = regexp.MustCompile(`[(\[][^()\[\]]*[)\]]|\{[^{}]*\}`)
 	// statement matches SQL that a sentence quotes, up to where the sentence continues.
@@ -37,6 +37,10 @@ var (
 	comparison = regexp.MustCompile(`^(.+?) (?:is|has) .*, want\b.*`)
 	// internalError matches an internal error of SQL, from its SQLSTATE on.
 	internalError = regexp.MustCompile(`: (XX\d{3} .+)`)
+	// diskError matches the error of a disk at the end of a chain of errors.
+	diskError = regexp.MustCompile(`: (no space left on device|input/output error)$`)
+	// absentValue matches the words that checks print instead of the value of an absent key.
+	absentValue = regexp.MustCompile(`\b(as|read|written) (?:nothing|no value)\b`)
 	// sqlState matches the SQLSTATE with which a statement fails.
 	sqlState = regexp.MustCompile(`\bfail(?:s|ed) with (\d[0-9A-Z]{4}|[A-Z][0-9A-Z]\d{3})\b`)
 	// frame matches a line of a stack, and captures the function without the folders of its package.
@@ -81,6 +85,10 @@ func OfMessage(message string) string {
 	if m := internalError.FindStringSubmatch(message); m != nil {
 		message = m[1]
 	}
+	// A disk fails whichever call comes next, so the start of the chain is a matter of chance.
+	if m := diskError.FindStringSubmatch(message); m != nil {
+		message = m[1]
+	}
 	if start := strings.Index(message, `{"`); start >= 0 && logField.MatchString(message[start:]) {
 		message = message[:start] + logFields(message[start:])
 	}
@@ -108,8 +116,7 @@ func ofSentence(text string) string {
 	text = statement.ReplaceAllString(text, "SQL$1")
 	text = comparison.ReplaceAllString(text, "$1 is wrong")
 	text = keyValue.ReplaceAllString(text, " ")
-	// A history prints the value of an absent key as "nothing".
-	text = strings.ReplaceAll(text, " as nothing", " as")
+	text = absentValue.ReplaceAllString(text, "$1")
 	// What follows a semicolon is an example.
 	text, _, _ = strings.Cut(text, "; ")
 	// The quoted sentences come first, because they are the most specific part.
