@@ -11,7 +11,9 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/sim"
 	"simulacrum/sim/env"
+	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/world"
 )
@@ -129,6 +131,39 @@ func TestOutageIsNamedByTheErrorThatOnlyItsNodeRepeats(t *testing.T) {
 	}
 }
 
+// silentMonitor makes a system count as one of guest programs.
+type silentMonitor struct{}
+
+func (silentMonitor) Verdicts() []checker.Verdict { return nil }
+func (silentMonitor) Goals() []run.EventCount     { return nil }
+func (silentMonitor) Stacks() string              { return "" }
+
+func TestOutageIsNamedByDamageBeforeErrors(t *testing.T) {
+	lagging := func(_ env.Task, _ *Client, node string) ([]ReplicaState, error) {
+		if node == "n3" {
+			return []ReplicaState{{Position: 1, Digest: "a"}}, nil
+		}
+		return []ReplicaState{{Position: 2, Digest: "b"}}, nil
+	}
+	for plan, want := range map[string]string{
+		"": ", with the error cannot read snapshot",
+		"at T+1s file-damage n3 for 1s files=*.blk damage=flipped": ", after file-damage of *.blk",
+	} {
+		s := operated(t, Operator{Replicas: &Replicas{State: lagging}}, plan)
+		s.Monitor = func(*world.World) Monitor { return silentMonitor{} }
+		s.Node = func(t env.Task, e env.Env) error {
+			err := WriteFile(e.FS(), "1.blk", []byte("data"))
+			for e.Name() == "n3" && t.Sleep(time.Second) == nil {
+				world.Write(e, []byte("cannot read snapshot 7\n"))
+			}
+			return err
+		}
+		if r := expectVerdict(t, s, run.ExitLiveness, "does not catch up"); !strings.HasSuffix(r.Findings[0].Name, want) {
+			t.Errorf("with the plan %q, the finding is %q", plan, r.Findings[0].Name)
+		}
+	}
+}
+
 func TestUnusualGoroutinesComeFirst(t *testing.T) {
 	got := unusualFirst("n1: g1\n  idle\nn1: g2\n  dial\nn2: g1\n  idle\nn2: g3\n  stuck", "n2")
 	if want := "n2: g3\n  stuck\nn1: g2\n  dial\nn1: g1\n  idle\nn2: g1\n  idle"; got != want {
@@ -143,9 +178,10 @@ func TestFaultsOfItsNodesAreTheEvidenceOfADivergence(t *testing.T) {
 	}
 	const damage, crash = " for 1s files=*.blk damage=flipped\n", "at T+4.5s crash n3 for 100ms"
 	for plan, want := range map[string]string{
-		"at T+1s file-damage n3" + damage + crash:                                                   ", after file-damage of *.blk",
-		"at T+1s file-damage n1" + damage + crash:                                                   ", after a restart",
-		"at T+4.2s power-loss n3 for 100ms\n" + crash:                                               ", after a power loss",
+		"at T+1s file-damage n3" + damage + crash:     ", after file-damage of *.blk",
+		"at T+1s file-damage n1" + damage + crash:     ", after a restart",
+		"at T+4.2s power-loss n3 for 100ms\n" + crash: ", after a power loss",
+		"at T+1s add-node n4":                         ", after a change of the members",
 		"at T+1s power-loss n3 for 100ms\nat T+4.5s crash n1 for 100ms\nat T+6s crash n3 for 100ms": "",
 	} {
 		s := operated(t, Operator{Replicas: &Replicas{State: state}}, plan)
@@ -153,6 +189,14 @@ func TestFaultsOfItsNodesAreTheEvidenceOfADivergence(t *testing.T) {
 		if r := expectVerdict(t, s, run.ExitSafety, "position 5"); r.Findings[0].Name != "Divergent replicas"+want {
 			t.Errorf("with the plan %q, the finding is %q", plan, r.Findings[0].Name)
 		}
+	}
+}
+
+func TestPanicOfItsNodeIsTheEvidenceOfADivergence(t *testing.T) {
+	o := &harness.Outcome{Findings: []sim.Finding{{Machine: "n3", At: sim.Time(2 * time.Second)}}}
+	v := &checker.Verdict{Nodes: []string{"n3"}, LastCorrect: int64(time.Second)}
+	if got := divergenceEvidence(o, v, 3*time.Second); got != "after a restart" {
+		t.Errorf("got %q", got)
 	}
 }
 

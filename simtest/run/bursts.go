@@ -59,7 +59,7 @@ func foldBurst(incidents []*incident) (folded []*incident) {
 		case in.Name == burst[0].Name:
 			// The first anomaly stays a consequence under its own name, which may be known.
 			cause = &incident{Finding: in.Finding, isBurst: true}
-			cause.Name, cause.Consequences = burstName, nil
+			cause.Name, cause.Consequences, cause.Aliases = burstName, nil, nil
 			cause.addConsequence(in.Finding)
 			folded = append(folded, cause)
 		case cause != nil && in.isSymptom():

@@ -54,6 +54,13 @@ func symptoms(seconds ...float64) Verdict {
 	return problems("assertions", messages...)
 }
 
+// symptomOf returns a violation at T+9s, whose earliest anomaly is at another time.
+func symptomOf(check string, earliest time.Duration) Verdict {
+	v := violation(check, 9, "goes back")
+	v.Anomalies = []checker.Anomaly{{Kind: "wrong-delivery", At: int64(earliest)}}
+	return v
+}
+
 func judged(verdicts ...Verdict) *Result {
 	r := &Result{Verdicts: verdicts}
 	r.Judge()
@@ -121,6 +128,12 @@ func TestConsequencesAreFolded(t *testing.T) {
 		{"and no exit", "assertions" + strings.Repeat(">assertions", 4) + " panics", []Verdict{symptoms(10, 11, 12, 13), violation("panics", 20, "nil")}},
 		{"a burst leaves out what precedes it after a gap", "assertions assertions" + strings.Repeat(">assertions", 4), []Verdict{symptoms(8, 10, 10.1, 10.2, 10.3)}},
 		{"a slow series is no burst", "assertions assertions assertions assertions", []Verdict{symptoms(10, 11, 12, 14)}},
+		{"nor are anomalies without a time", "watch lease logins sequence", []Verdict{
+			violation("watch", 0, "wrong"), violation("lease", 0, "wrong"), violation("logins", 0, "wrong"), violation("sequence", 0, "wrong")}},
+		{"a divergence explains no earlier delay", "watch-delivery replicas", []Verdict{divergence(""), stall("watch-delivery", 5)}},
+		{"an outage does not date its cause", "watch panics>liveness", []Verdict{stall("liveness", 4), violation("panics", 5, "nil"), symptomOf("watch", 4500*time.Millisecond)}},
+		{"the earliest anomaly dates a check", "watch panics", []Verdict{violation("panics", 5, "nil"), symptomOf("watch", time.Second)}},
+		{"each exit is a finding, even without a time", "deaths deaths", []Verdict{problems("deaths", "n1: no state", "n2: bad log")}},
 		{"an exit is no part of a burst", "assertions assertions assertions panics", []Verdict{symptoms(10, 11, 12), violation("panics", 13, "nil")}},
 		{"a note is no finding", "invariants", []Verdict{assertions("3 further problems are not shown.")}},
 	} {
@@ -146,10 +159,14 @@ func TestFindingsAreNamedByTheirEvidence(t *testing.T) {
 	}
 }
 
-func TestMessagesThatOnlyCountAreNotInNames(t *testing.T) {
+func TestNamesOmitWhatSaysNothingAboutTheCause(t *testing.T) {
+	sampled := violation("samples", 2, "digest abc is not def")
+	sampled.LastCorrect = int64(time.Second)
 	for want, v := range map[string]Verdict{
-		"Stale read":         ofKind(checker.StaleRead, violation("register", 1, "not linearizable: 3 problems")),
-		"Divergent replicas": ofKind(checker.DivergentReplicas, violation("invariants", 1, "r2: n1 and n2 differ at applied index 7")),
+		"Failed check samples":    sampled,
+		"Failed check own: stuck": problems("own", "stuck\n  main.wait main.go:7"),
+		"Stale read":              ofKind(checker.StaleRead, violation("register", 1, "not linearizable: 3 problems")),
+		"Divergent replicas":      ofKind(checker.DivergentReplicas, violation("invariants", 1, "r2: n1 and n2 differ at applied index 7")),
 	} {
 		if got := judged(v).Findings[0].Name; got != want {
 			t.Errorf("got %q, want %q", got, want)
@@ -157,9 +174,17 @@ func TestMessagesThatOnlyCountAreNotInNames(t *testing.T) {
 	}
 }
 
+func TestEachProblemOfACheckHasItsKind(t *testing.T) {
+	v := problems("invariants", "T+5s event 1: r1: two leases", "T+9s event 2: r2: n1 and n2 differ")
+	v.Anomalies = []checker.Anomaly{{Kind: checker.FailedAssertion}, {Kind: checker.DivergentReplicas, At: int64(9 * time.Second)}}
+	if f := judged(v).Findings; len(f) != 2 || f[1].Kind != checker.DivergentReplicas {
+		t.Errorf("got %+v", f)
+	}
+}
+
 func TestKnownAnomalyDoesNotExcuseItsBurst(t *testing.T) {
 	r := judged(symptoms(10, 11, 12, 13))
-	if f := r.Findings[0]; f.Name != burstName || f.Aliases != nil || Known("promise 0").Exit(r) != ExitSafety {
+	if f := r.Findings[0]; f.Name != burstName || Known("promise 0").Exit(r) != ExitSafety {
 		t.Errorf("got %+v", f)
 	}
 }
@@ -175,7 +200,8 @@ func TestAliases(t *testing.T) {
 		{"checks of the data, however late", "Lost write|Stale read", []Verdict{violation("indexes", 1, "an entry is missing"), history}},
 		{"checks of progress", "Replicas that did not converge: no progress", []Verdict{stall("liveness", 1), stall("convergence", 50)}},
 		{"an assertion a moment later", "Failed internal assertion: a log is cut", []Verdict{
-			problems("invariants", "T+5s event 1: r1: two leases", "T+5.5s event 2: r1: a log is cut", "T+9s event 3: r1: a vote is lost")}},
+			problems("invariants", "T+5s event 1: r1: two leases", "T+5.5s event 2: r1: a log is cut", "T+6.4s event 3: r1: a vote is lost")}},
+		{"no part of a burst", "", []Verdict{history, symptoms(6, 7, 8)}},
 		{"no outage after an exit", "", []Verdict{violation("panics", 5, "nil"), stall("liveness", 5)}},
 		{"no symptom of a divergence", "", []Verdict{divergence(""), violation("watch", 20, "goes back")}},
 	} {

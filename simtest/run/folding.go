@@ -92,7 +92,7 @@ func (in *incident) finding() Finding {
 	f := in.Finding
 	f.Aliases = slices.DeleteFunc(f.Aliases, func(name string) bool { return name == f.Name })
 	// A wrong state shows in any way, so its symptoms do not identify it in other runs.
-	if len(f.Aliases) == 0 || in.isBurst || f.scope() == guarantee.Replicas {
+	if len(f.Aliases) == 0 || f.scope() == guarantee.Replicas {
 		f.Aliases = nil
 	}
 	return f

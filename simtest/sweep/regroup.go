@@ -128,5 +128,5 @@ func (sum *summary) joinAliases() {
 // must not hide a new one.
 func (f *finding) isAliasOf(other *finding) bool {
 	together := f.group.Aliases[other.Name] + other.group.Aliases[f.Name]
-	return together >= f.Failed && f.Known == other.Known && f.Exit == other.Exit
+	return together >= f.Failed && f.Known == other.Known
 }

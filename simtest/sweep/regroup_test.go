@@ -133,8 +133,19 @@ func TestAliasJoinsTheMoreFrequentFinding(t *testing.T) {
 	if text, _ := sweepRunner(t, both(1)); !strings.Contains(text, apart) {
 		t.Errorf("the stale read is mostly alone, so want two groups in\n%s", text)
 	}
-	if text, exit := sweepRunner(t, both(2), "-known", "Lost write"); !strings.Contains(text, apart) || exit != run.ExitSafety {
-		t.Errorf("exit code %d, and a known finding must not hide a new one in\n%s", exit, text)
+	for _, known := range []string{"Lost write", "Stale read"} {
+		if text, exit := sweepRunner(t, both(2), "-known", known); !strings.Contains(text, apart) || exit != run.ExitSafety {
+			t.Errorf("exit code %d, and a known finding must stay apart from a new one in\n%s", exit, text)
+		}
+	}
+	inRarerGroup := scripted{result: func(seed uint64) run.Result {
+		if seed <= 5 {
+			return withAnomalies("pause", checker.LostWrite)
+		}
+		return withAnomalies("pause", checker.StaleRead, checker.LostWrite)
+	}}
+	if text, _ := sweepRunner(t, inRarerGroup); !strings.Contains(text, joined) {
+		t.Errorf("want one group in\n%s", text)
 	}
 }
 

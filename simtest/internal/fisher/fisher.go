@@ -1,4 +1,4 @@
-// Package fisher applies Fisher's exact test to runs, as in how many passing ones show that a failure is gone.
+// Package fisher applies Fisher's exact test to counts of runs.
 package fisher
 
 import (

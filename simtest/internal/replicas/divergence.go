@@ -62,7 +62,7 @@ func (d Divergence) lastAgreement() (last *point) {
 }
 
 // agreementsOf returns, by node, the highest point up to the divergence at which that node's digest
-// equals that of the given node. A node agrees with itself only where another node confirms it.
+// equals that of the given node. The node itself is among them.
 func (d Divergence) agreementsOf(node string) map[string]point {
 	agreements := map[string]point{}
 	for _, p := range d.ledger.points {
@@ -71,9 +71,8 @@ func (d Divergence) agreementsOf(node string) map[string]point {
 		if own < 0 || p.group != d.first.group || p.position > d.first.position {
 			continue
 		}
-		equal := slices.DeleteFunc(slices.Clone(samples), func(s Sample) bool { return s.Digest != samples[own].Digest })
-		for _, s := range equal {
-			if len(equal) > 1 && p.position >= agreements[s.Node].position {
+		for _, s := range samples {
+			if s.Digest == samples[own].Digest && p.position >= agreements[s.Node].position {
 				agreements[s.Node] = p
 			}
 		}
