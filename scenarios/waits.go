@@ -16,7 +16,16 @@ func (x *run) waits(h *history.History) *history.History {
 	if w, ok := x.workload.(*pgbench.Workload); ok {
 		return w.WithoutSleeps(h)
 	}
-	return h
+	if len(x.returns) == 0 {
+		return h
+	}
+	// A client that has vanished in a transaction asks for nothing until it comes back.
+	waits := &history.History{Ops: slices.Clone(h.Ops)}
+	for i := range waits.Ops {
+		op := &waits.Ops[i]
+		op.Call = max(op.Call, x.returns[op.ID])
+	}
+	return waits
 }
 
 // excuseHolds excuses each sleep of a user's script that alone exceeds the bound for a key. Shorter

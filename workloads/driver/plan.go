@@ -201,7 +201,11 @@ func (b *Base) RunPlan(t env.Task, c *Client, p Plan, exec func(x *Transaction, 
 		}
 		for i, m := range p.Moves {
 			if i == p.VanishAt && !patientRetry {
-				if err := x.Pause(t, p.away); err != nil {
+				err := x.Pause(t, p.away)
+				if c.Returned != nil {
+					c.Returned(x.Op)
+				}
+				if err != nil {
 					return err
 				}
 				if !p.goesOn {

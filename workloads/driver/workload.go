@@ -72,6 +72,8 @@ type Client struct {
 	// Progress, if not nil, restarts the time limit of Workload.Final, or before that the one for
 	// reaching a Quota. A workload calls it when a finite backlog that it waits for has shrunk.
 	Progress func()
+	// Returned, if not nil, is called when the absence of a client that had vanished in an operation ends.
+	Returned func(op *history.Op)
 
 	// Bursts shape the client's pauses: see Pause.
 	Bursts Bursts
