@@ -32,6 +32,8 @@ type Model struct {
 	Grace time.Duration
 	// Election is the system's shortest election time-out, or 0 if that is not known.
 	Election time.Duration
+	// PingTimeout is the silence after which the system closes a connection, or 0 if that is not known.
+	PingTimeout time.Duration
 
 	spreads map[string][][]string // by who is there: see groups; looked up only
 }

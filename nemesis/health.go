@@ -57,7 +57,7 @@ func (p *Plan) Health(m Model) []Health {
 			}
 		}
 		h.Unhealthy, _ = m.out(in)
-		h.dead, h.Excuse = deadOf(in), m.excuseForAll(in)
+		h.dead, h.Excuse = append(deadOf(in), m.deadBySum(in)...), m.excuseForAll(in)
 		if x := flapping(in, without(names(m.Topology.All()), h.Unhealthy)); x != nil && h.Excuse == "" {
 			h.Excuse = fmt.Sprintf("%s every %v", x.Kind, x.Every)
 		}

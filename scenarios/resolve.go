@@ -323,6 +323,7 @@ func (r *Resolved) raceEvents() []nemesis.RaceEvent {
 func (r *Resolved) Model() nemesis.Model {
 	m := r.Scenario.model()
 	m.Offsets, m.Grace, m.Election = r.Offsets, max(m.Grace, 2*r.Lease), r.Election
+	m.PingTimeout = time.Duration(r.inForce(server.Knobs(), "rpc.ping_timeout", 0))
 	return m
 }
 

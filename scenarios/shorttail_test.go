@@ -10,6 +10,7 @@ import (
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
+	"simulacrum/workloads"
 )
 
 // shortTailRun returns a run in three regions whose faults heal at 25 s, and that has not begun.
@@ -85,3 +86,16 @@ func TestRunWithoutSuccessUnderFaultsSaysSo(t *testing.T) {
 		t.Errorf("an outage until healing has the warnings %q and the exposures %v", out.Warnings, out.Exposures)
 	}
 }
+
+// The final reads of this workload are no operations, so its clients must show the recovery.
+func TestWorkloadWithoutKeysKeepsItsTail(t *testing.T) {
+	x := shortTailRun(t, "300ms", briefCrash)
+	x.workload = withoutKeys{x.workload}
+	if x.workUntilHealed(); x.sim.Now() < sim.Time(x.Healed+x.Lease) {
+		t.Errorf("the clients stopped at %v", x.sim.Now())
+	}
+}
+
+type withoutKeys struct{ workloads.Workload }
+
+func (withoutKeys) Universe() []string { return []string{"tables"} }

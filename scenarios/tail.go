@@ -40,7 +40,8 @@ func (x *run) workUntilHealed() {
 	}
 	switch x.life.Advance(end); {
 	case x.life.Cut:
-	case successes(x.life.Recorder.History()) < enoughSuccesses:
+	// A workload without parts of a key space does not record its final reads, so they show no recovery.
+	case len(x.workload.Universe()) <= 1, successes(x.life.Recorder.History()) < enoughSuccesses:
 		x.workUntilRecovered()
 	default:
 		x.setTimes(x.Healed, time.Duration(end))

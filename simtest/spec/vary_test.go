@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
+	"simulacrum/sim/network"
 )
 
 func variedScenario() *Scenario {
@@ -64,6 +65,22 @@ func TestSomeSmallClustersAreFarApart(t *testing.T) {
 	}
 	if far < 10 || far > 40 {
 		t.Errorf("%d of 200 seeds drew far regions, want about 24", far)
+	}
+}
+
+func TestDrawnRegionsAreNoFurtherThanWrittenOnes(t *testing.T) {
+	s := variedScenario()
+	s.Network = Network{Regions: Duration(30 * time.Millisecond)}
+	longest := func(s *Scenario) (d time.Duration) {
+		for _, trip := range s.RoundTrips(network.Config{}) {
+			d = max(d, trip.Min)
+		}
+		return d
+	}
+	for seed := range uint64(100) {
+		if got := longest(s.Resolve(seed, "test").Scenario); got > longest(s)*11/10 {
+			t.Fatalf("seed %d has regions that are %v apart", seed, got)
+		}
 	}
 }
 
