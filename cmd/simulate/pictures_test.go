@@ -48,9 +48,8 @@ func (p picture) take(t *testing.T, dir string) {
 		tab.do(chromedp.Navigate("file://" + filepath.Join(dir, "simulate-out", p.result)))
 	} else {
 		tab.do(chromedp.Navigate(startViewer(t, dir, "simulate view simulate-out/"+p.result).url))
-		tab.await(`$("verdict").innerText.includes("violation") && $("events").children.length > 0`)
-		tab.dragTo(`run.violations[0].at`)
-		tab.await(`moment.event == run.violations[0].event && $("chain").querySelectorAll(".item").length > 2 && exact?.key == stateKey()`)
+		tab.await(`$("verdict").innerText.includes("violation")`)
+		tab.await(`moment?.event == run.violations[0].event && $("chain").querySelectorAll(".item").length > 2 && exact?.key == stateKey()`)
 	}
 	capture := chromedp.CaptureScreenshot()
 	if p.selector != "" {
