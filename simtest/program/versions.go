@@ -48,7 +48,6 @@ const (
 	fullVersion    = `v` + versionNumber + `(\.` + versionNumber + `){2}(-` + prereleasePart + `(\.` + prereleasePart + `)*)?`
 )
 
-// Package semver would add a module to the command that its users' go.sum files lack.
 var (
 	exactVersion = regexp.MustCompile(`^` + fullVersion + `(\+[\w.-]+)?$`)
 	versionBound = regexp.MustCompile(`^(v` + versionNumber + `(\.` + versionNumber + `)?|` + fullVersion + `)$`)
