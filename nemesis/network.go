@@ -350,61 +350,6 @@ func (m Model) farSide(x *force) []string {
 	return m.Topology.everyone()
 }
 
-// deadByDegradation returns the links that a fault makes useless.
-func (m Model) deadByDegradation(x force) []cut {
-	if !m.breaks(x.Link) {
-		return nil
-	}
-	return m.degradedLinks(&x)
-}
-
-func (m Model) degradedLinks(x *force) []cut {
-	others := m.farSide(x)
-	return []cut{{x.who, others}, {others, x.who}}
-}
-
-// breaks reports whether a degradation makes a link useless. Short time-outs lower the limit on
-// delays. A leader cannot keep its followers if a round trip takes half an election time-out. On a
-// link with losses, neither can a connection last, since a ping that is sent again takes two round trips.
-func (m Model) breaks(l LinkFault) bool {
-	exceeds := func(timeout time.Duration) bool { return timeout > 0 && l.Delay+l.Jitter >= timeout/4 }
-	return l.hopeless() || exceeds(m.Election) || l.Loss+l.Corrupt > 0 && exceeds(m.PingTimeout)
-}
-
-// deadBySum returns the links that several degradations make useless together.
-func (m Model) deadBySum(in []*force) (dead []cut) {
-	in = slices.DeleteFunc(slices.Clone(in), func(x *force) bool { return x.Kind != Degrade })
-	if len(in) < 2 {
-		return nil
-	}
-	all := m.Topology.everyone()
-	for _, a := range all {
-		for _, b := range all {
-			var sum LinkFault
-			for _, x := range in {
-				if isDead(m.degradedLinks(x), a, b) {
-					sum.Delay += x.Link.Delay + x.Link.Jitter
-					sum.Loss += x.Link.Loss
-					sum.Corrupt += x.Link.Corrupt
-				}
-			}
-			if a != b && m.breaks(sum) {
-				dead = append(dead, cut{[]string{a}, []string{b}})
-			}
-		}
-	}
-	return dead
-}
-
-// delaysNodes reports whether a link between two nodes is degraded at all, since any delay may add up.
-func (m Model) delaysNodes(x *force) bool { return m.separatesNodes([]cut{{x.who, m.farSide(x)}}) }
-
-// hopeless reports that links under this fault let nothing useful through.
-func (l LinkFault) hopeless() bool {
-	return l.Loss >= hopelessLoss || l.Corrupt >= hopelessCorrupt || l.Delay+l.Jitter >= hopelessDelay ||
-		l.Bandwidth != 0 && l.Bandwidth < hopelessBandwidth
-}
-
 // flapping is a cut between some of these voters that comes again before they have settled; nil if
 // there is none. A leader on the wrong side is deposed only when it has been alone for a while,
 // which such a cut never lets pass.

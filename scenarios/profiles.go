@@ -83,7 +83,7 @@ func shortenTimers(s *spec.Scenario) {
 	}
 }
 
-// addRanges raises the number of ranges, and gives each a key.
+// addRanges raises the number of ranges, and adds keys so that each range has one.
 func addRanges(s *spec.Scenario, ranges int) {
 	c := spec.SectionOf[*section](s)
 	c.Topology.Ranges = max(c.Topology.Ranges, ranges)
@@ -103,7 +103,7 @@ func shrinkOneDisk(s *spec.Scenario, size Bytes) {
 	}
 }
 
-// replaceAllNodes gives each node a successor in its zone. The successors join at the start of the
+// replaceAllNodes adds a spare for each node, in the same zone. The spares join at the start of the
 // fault window, and all initial nodes then leave.
 func replaceAllNodes(s *spec.Scenario) {
 	for i := range s.Topology.Regions {

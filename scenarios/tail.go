@@ -73,7 +73,7 @@ func (x *run) finalReaders() (readers []*cluster.Session) {
 	return readers
 }
 
-// After its planned work, a run may execute settlingEvents, and settlingFactor times as many as before.
+// The final phase of a run may execute settlingEvents, plus settlingFactor times the events of its planned work.
 const (
 	settlingEvents = 3_000_000
 	settlingFactor = 4
@@ -93,7 +93,7 @@ func (x *run) enforceEventLimit() {
 		return
 	}
 	x.cutShort = &checker.Verdict{Check: harness.LimitsCheck, Valid: checker.Unknown,
-		Summary: fmt.Sprintf("the cluster had not settled within the limit of %d events: look for a retry without a pause at the end of -trace", x.maxEvents)}
+		Summary: fmt.Sprintf("the cluster had not settled within the limit of %d events: look for a retry without a pause at the end of the trace that -v writes", x.maxEvents)}
 	x.sim.Halt()
 }
 

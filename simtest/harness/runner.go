@@ -253,8 +253,8 @@ func countMissing(original, replacement *nemesis.Plan) (n int) {
 	return n
 }
 
-// adoptSeedsPlan gives s the faults that the request's run has without -plan, so that the replay of a
-// plan.txt cuts the same ones short. If text has faults that the seed drew, s gets all draws of that
+// adoptSeedsPlan sets the plan of s to that of the request's run without -plan, so that the replay of a
+// plan.txt cuts the same faults short. If text has faults that the seed drew, it copies all draws of that
 // run, since those faults need its window, nodes and ranges.
 func adoptSeedsPlan(s, original *spec.Scenario, system System, q run.Request, text string) {
 	if q.Duration > 0 {

@@ -11,7 +11,7 @@ import (
 	"simulacrum/simtest/run"
 )
 
-// scripted gives each seed the result that a function returns.
+// scripted is a runner whose results come from a function of the seed.
 type scripted struct {
 	hiddenBug
 	result func(seed uint64) run.Result

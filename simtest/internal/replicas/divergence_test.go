@@ -19,7 +19,7 @@ func TestLastAgreement(t *testing.T) {
 		{"directly", "aaa bbb c-- dx-", 2},
 		{"through a third node", "a-a -bb c-c dx-", 2},
 		{"with a node that has joined late", "-aa -bb --c ddx", 2},
-		{"a sample that nobody confirms", "aa- b-- -c- dx-", 1},
+		{"a sample that no other node confirms", "aa- b-- -c- dx-", 1},
 		{"two nodes that have diverged together", "aaa b-- -cc dx-", 1},
 		{"never", "a-- -bb cx-", 0},
 	} {

@@ -120,7 +120,7 @@ func (c comparison) list(ownList, otherList []ast.Stmt, entry Decision) (found [
 		}
 		done = pair{p.own + 1, p.other + 1}
 	}
-	// Code that the other version has before a changed statement gives the same decision twice.
+	// A changed statement appears twice if the other version has extra code in front of it.
 	return slices.Compact(found)
 }
 
