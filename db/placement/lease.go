@@ -141,12 +141,17 @@ func (v *view) leadsBetter(a, b *replica) int {
 	return cmp.Or(order, cmp.Compare(held[a.store][Requests], held[b.store][Requests]), cmp.Compare(held[a.store][Leases], held[b.store][Leases]), cmp.Compare(a.id, b.id))
 }
 
-// leaseholder is the replica that holds the lease, if that is known and none of this is
-// in flux.
+// leaseholder returns the voter that holds the lease, or nil if the range lacks a quorum or its
+// replicas are being changed.
 func (v *view) leaseholder() *replica {
 	if _, busy := v.unsettled(); busy {
 		return nil
 	}
+	return v.holdingVoter()
+}
+
+// holdingVoter returns the voter that holds the lease, or nil if none that answers does.
+func (v *view) holdingVoter() *replica {
 	for i := range v.replicas {
 		if r := &v.replicas[i]; r.id == v.r.Leaseholder && r.role == Voter && r.store >= 0 && r.status.Answers() {
 			return r
@@ -170,10 +175,29 @@ func (v *view) transfer(cause Cause, from *replica, to kv.StoreID) Decision {
 // shed moves the lease off a draining node or a slow store, regardless of lease preferences.
 func (c *Cluster) shed(r *Range, _ *rand.Rand) Decision {
 	v := c.view(r)
-	holder := v.leaseholder()
+	return v.shedFrom(v.leaseholder())
+}
+
+// ShedIfSlow decides whether the lease should leave a slow store. Unlike Decide, it does not wait for
+// a repair or for a change of replicas, since a slow leaseholder may never complete one.
+func (c *Cluster) ShedIfSlow(r *Range) Decision {
+	v := c.view(r)
+	holder := v.holdingVoter()
+	if holder == nil || !v.slow(holder) {
+		return v.nothing(InPlace)
+	}
+	if d, _ := v.unsettled(); d.Reason.Cause == NoQuorum {
+		return d
+	}
+	return v.shedFrom(holder)
+}
+
+// shedFrom chooses a successor if holder is draining or slow. holder may be nil.
+func (v *view) shedFrom(holder *replica) Decision {
 	if holder == nil || holder.status != Draining && !v.slow(holder) {
 		return v.nothing(InPlace)
 	}
+	c := v.c
 	to := v.successor(v.replicas, holder.id)
 	usable := to != 0 && c.stores[c.find(to)].Status <= Suspect
 	switch {

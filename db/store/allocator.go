@@ -194,15 +194,20 @@ func (a *allocator) decide(id kv.RangeID, chance *rand.Rand) (r placement.Range,
 	if c == nil {
 		return r, d, false
 	}
-	d = c.Decide(&r, chance)
+	return r, a.decideIn(c, &r, chance), true
+}
+
+// decideIn returns the next action for a range that look has returned.
+func (a *allocator) decideIn(c *placement.Cluster, r *placement.Range, chance *rand.Rand) placement.Decision {
+	d := c.Decide(r, chance)
 	cause := d.Reason.Cause
 	nothingUrgent := cause == placement.InPlace || cause == placement.Uneven || cause == placement.NoSpareNode
-	if nothingUrgent && a.events.spreading(id) {
-		if move := c.Spread(&r, chance); move.Action != placement.NoAction {
-			d = move
+	if nothingUrgent && a.events.spreading(r.Desc.RangeID) {
+		if move := c.Spread(r, chance); move.Action != placement.NoAction {
+			return move
 		}
 	}
-	return r, d, true
+	return d
 }
 
 // look returns the range and the cluster as placement sees them. The cluster is nil if another store

@@ -9,9 +9,9 @@ import (
 	"simulacrum/sim/env"
 )
 
-// leaseWork hands leases over: off a node that drains, to where preferences want them, to
-// where the requests come from, and to even out leases and load. A range whose replicas
-// need repair comes first to the replicate queue.
+// leaseWork transfers leases: off a slow store or a draining node, to preferred stores, towards the
+// requests, and to balance leases and load. Except on a slow store, the replicate queue repairs a
+// range first.
 type leaseWork struct{ *allocator }
 
 // leasePatience is how long one range may keep the others waiting.
@@ -23,12 +23,16 @@ const shedUrgency = 4
 
 // need implements queueWork.
 func (w *leaseWork) need(id kv.RangeID) int {
-	_, d, ok := w.decide(id, nil)
-	switch {
-	case !ok || d.Action != placement.TransferLease:
+	r, c := w.look(id)
+	if c == nil {
 		return 0
-	case d.Reason.Cause == placement.SlowStore:
+	}
+	if c.ShedIfSlow(&r).Action == placement.TransferLease {
 		return shedUrgency
+	}
+	switch d := w.decideIn(c, &r, nil); {
+	case d.Action != placement.TransferLease:
+		return 0
 	case d.Reason.Cause == placement.Drains:
 		return 3
 	case d.Reason.Cause == placement.Preferred:
@@ -39,15 +43,28 @@ func (w *leaseWork) need(id kv.RangeID) int {
 
 // process implements queueWork.
 func (w *leaseWork) process(t env.Task, id kv.RangeID) (verdict, error) {
+	r, c := w.look(id)
+	if c == nil {
+		return settled, nil
+	}
+	// Shedding does not reserve the range: the replicate queue may hold it for as long as the store is slow.
+	if d := c.ShedIfSlow(&r); d.Action == placement.TransferLease {
+		return w.transfer(t, &r, d)
+	}
 	if !w.take(id) {
 		return failed, nil
 	}
 	defer w.giveBack(id)
-	r, d, ok := w.decide(id, w.rand)
-	if !ok || d.Action != placement.TransferLease || w.hesitates(d) {
+	d := w.decideIn(c, &r, w.rand)
+	if d.Action != placement.TransferLease || w.hesitates(d) {
 		return settled, nil
 	}
-	if err := w.carryOut(t, &r, d, &kv.TransferLeaseRequest{Key: r.Desc.StartKey, Target: d.LeaseTo}); err != nil {
+	return w.transfer(t, &r, d)
+}
+
+// transfer moves the lease as decided.
+func (w *leaseWork) transfer(t env.Task, r *placement.Range, d placement.Decision) (verdict, error) {
+	if err := w.carryOut(t, r, d, &kv.TransferLeaseRequest{Key: r.Desc.StartKey, Target: d.LeaseTo}); err != nil {
 		return failed, err
 	}
 	w.p.Probe(probeLeaseMoved)
