@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/db/rpc"
 	"simulacrum/db/server"
 	"simulacrum/internal/excuse"
 	"simulacrum/nemesis"
@@ -48,6 +49,7 @@ func (x *run) causes(r *Result) excuse.Run {
 		Expiration:      x.expirationWhileRunning(),
 		GCTTL:           time.Duration(x.Knob("gc.ttl", int64(4*time.Hour))),
 		Skewed:          r.Skewed,
+		FillsGateway:    int64(len(clients)) >= x.inForce(rpc.Knobs(), "rpc.max_calls", 0),
 		LivenessExpiry:  x.contestedExpiry(),
 		DescriptorLease: time.Duration(x.Knob("sql.lease", int64(30*time.Second))),
 	}

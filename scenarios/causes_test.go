@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -39,5 +40,23 @@ func TestFaultsExcuseOnlyWhatTheyTouch(t *testing.T) {
 		if got := judgeRestarts(1, ledger.Restarts(run)).Valid; c.code == "40001" && got != c.want {
 			t.Errorf("%+v: got %s from the check of restarts", c, got)
 		}
+	}
+}
+
+func TestFullGatewayMayRefuseConnections(t *testing.T) {
+	s, err := Parse(`name = "crowd"
+duration = "3s"
+workload = {name = "changes", sql = true, keys = 3, think = "2s"}
+knobs.set."rpc.max_calls" = 16
+topology.replicas = 1
+topology.region = [{name = "here", nodes = 1, clients = 18}]
+`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, v := runFromText(t, s, 1, "excuses")
+	isLimit := func(c checker.Count) bool { return c.Name == excuse.ConnectionLimit.String() }
+	if v.Valid != checker.OK || !slices.ContainsFunc(v.Counts, isLimit) {
+		t.Errorf("got %+v, want refusals that the connection limit explains", v)
 	}
 }

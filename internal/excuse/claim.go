@@ -93,6 +93,8 @@ type Run struct {
 	// GCTTL is how long old versions are kept, unless Skewed is set: clocks were beyond their bounds.
 	GCTTL  time.Duration
 	Skewed bool
+	// FillsGateway is set if the clients together can use all connections that one gateway accepts.
+	FillsGateway bool
 }
 
 // evidence is all that can explain the claims of a run.

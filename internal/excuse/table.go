@@ -39,6 +39,7 @@ const (
 	Timeout
 	DiskError
 	ExpiredSnapshot
+	ConnectionLimit
 	numExcuses
 )
 
@@ -200,6 +201,14 @@ var table = [numExcuses]entry{
 		reason:   "garbage collection removes old versions",
 		needs:    "a snapshot that is as old as the GC TTL, or clocks beyond their bounds",
 		explains: (*evidence).explainsExpiredSnapshot,
+	},
+	ConnectionLimit: {
+		name: "connection limit", codes: []string{"08001"},
+		reason: "like PostgreSQL at max_connections, a gateway refuses connections beyond rpc.max_calls",
+		needs:  "an error that says so, and enough clients to reach that limit",
+		explains: func(e *evidence, c Claim) bool {
+			return e.FillsGateway && strings.Contains(c.Message, "peer is overloaded")
+		},
 	},
 }
 

@@ -121,6 +121,8 @@ func TestClaimsNeedEvidence(t *testing.T) {
 	cancel := func(x *trial) { x.ledger.NoteCancel() }
 	message := func(text string) setup { return func(x *trial) { x.claim.Message = text } }
 	lockTimeout := func(d time.Duration) setup { return func(x *trial) { x.claim.LockTimeout = d } }
+	overloaded := message("call to n1, not sent: peer is overloaded")
+	crowd := func(x *trial) { x.run.FillsGateway = true }
 	victim := waiter("a", "b", 1000, 1100)
 	var tested []Excuse
 	for _, c := range []struct {
@@ -168,6 +170,7 @@ func TestClaimsNeedEvidence(t *testing.T) {
 		{ExpiredSnapshot, ClaimCode("22023", "the rows may have been removed"), func(x *trial) { x.run.GCTTL = time.Minute },
 			list{func(x *trial) { x.claim.To += int64(time.Minute) }, func(x *trial) { x.run.Skewed = true }},
 			list{nothing, func(x *trial) { x.claim.To += int64(50 * time.Second) }}},
+		{ConnectionLimit, "08001", nothing, list{all(overloaded, crowd)}, list{overloaded, crowd}},
 		{DiskError, "53100", nothing, list{event(Event{To: 1000, Disk: true})}, list{event(Event{To: 1000}), event(Event{To: 700, Disk: true})}},
 	} {
 		tested = append(tested, c.Excuse)

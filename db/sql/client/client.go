@@ -47,7 +47,7 @@ func Open(t env.Task, n *rpc.Node, gateway string, o conn.Options) (*Conn, error
 	return OpenWith(t, n, gateway, o, Native)
 }
 
-// OpenWith is Open with a choice of protocol. Over the PostgreSQL protocol, values of enums, records,
+// OpenWith is like Open, with a choice of protocol. Over the PostgreSQL protocol, values of enums, records,
 // bit strings and OID types arrive as text, and extra_float_digits defaults to 1.
 func OpenWith(t env.Task, n *rpc.Node, gateway string, o conn.Options, p Protocol) (*Conn, error) {
 	var d dialect = native{}
@@ -62,8 +62,8 @@ func OpenWith(t env.Task, n *rpc.Node, gateway string, o conn.Options, p Protoco
 	c := &Conn{stream: s, dialect: d}
 	if err := c.answer(t, nil); err != nil {
 		c.Close()
-		if sqlstate.CodeOf(err) == ResolutionUnknown {
-			return nil, broken(CannotConnect, err)
+		if e, ok := err.(*sqlstate.Error); ok && e.Code == ResolutionUnknown {
+			e.Code = CannotConnect // no statement was sent, so no outcome is unknown
 		}
 		return nil, err
 	}

@@ -2,11 +2,13 @@ package client_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"simulacrum/cluster"
 	"simulacrum/cluster/sqltest"
+	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
@@ -60,5 +62,18 @@ func TestClientOverStream(t *testing.T) {
 		if i >= len(log) || log[i] != want[i] {
 			t.Fatalf("got %q\nwant %q", log, want)
 		}
+	}
+}
+
+func TestFailedOpenNamesItsCauseOnce(t *testing.T) {
+	w := sqltest.New(t, 3)
+	var err error
+	w.Cluster.Clients()[0].Run(func(task env.Task, s *cluster.Session) {
+		w.Cluster.Crash(s.Gateway())
+		_, err = s.SQL(task, conn.Options{})
+	})
+	w.Sim.RunUntil(w.Sim.Now() + sim.Time(20*time.Second))
+	if sqlstate.CodeOf(err) != client.CannotConnect || strings.Count(err.Error(), "gateway is lost") != 1 {
+		t.Errorf("got %s %v", sqlstate.CodeOf(err), err)
 	}
 }
