@@ -98,6 +98,31 @@ func TestListedDomainDefaults(t *testing.T) {
 	// Only the copy may lack the default.
 	e.Steps[len(e.Steps)-2].Got.Rows[0][0] = nil
 	wantMismatches(t, ref, e, 1)
+
+	wantMismatches(t, ref, recordScript(t, "CREATE DOMAIN d AS int4 DEFAULT 3", "CREATE TABLE u (v d)", "CREATE VIEW level_1 AS TABLE u",
+		"DO $$ BEGIN ALTER TABLE level_1 RENAME TO old; CREATE TABLE level_1 (LIKE old); END $$", "INSERT INTO level_1 VALUES (DEFAULT) RETURNING v"), 0)
+}
+
+func TestListedNamesAndStoredRows(t *testing.T) {
+	ref := startPostgres(t)
+	for _, script := range [][]string{
+		{`CREATE TABLE a (k int4, CONSTRAINT "primary" PRIMARY KEY (k))`, `CREATE TABLE b (k int4, CONSTRAINT "primary" PRIMARY KEY (k))`},
+		{`CREATE DATABASE "?"`, `CREATE TABLE "?".u (k int4)`},
+		{"CREATE TABLE u (a int4, b int4)", "INSERT INTO u VALUES (1, 2)", "ALTER TABLE u DROP COLUMN a",
+			"CREATE TRIGGER same BEFORE UPDATE ON u FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()", "UPDATE u SET b = 2"},
+	} {
+		wantMismatches(t, ref, recordScript(t, script...), 0)
+	}
+}
+
+func TestUnusedIndexExpressionNeedsNoPrivilege(t *testing.T) {
+	e := recordScript(t, "CREATE ROLE reader", "GRANT SELECT ON t TO reader", "CREATE FUNCTION twice(int8) RETURNS int8 IMMUTABLE RETURN $1 * 2",
+		"REVOKE ALL ON FUNCTION twice FROM public", "CREATE INDEX ON t (twice(k))",
+		"ALTER TABLE t ENABLE ROW LEVEL SECURITY", "CREATE POLICY reads ON t USING (k <> 2)", "SET ROLE reader", "SELECT * FROM t", "SELECT twice(k) FROM t")
+	wantMismatches(t, builtIn(), e, 0)
+	// A call in the query does need it.
+	*e.Steps[len(e.Steps)-1].Got = wire.Response{Tag: "SELECT 0"}
+	wantMismatches(t, builtIn(), e, 1)
 }
 
 func TestUnspecifiedResultsAreListed(t *testing.T) {
