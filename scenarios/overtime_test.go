@@ -3,6 +3,7 @@ package scenarios
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -90,4 +91,27 @@ func TestKnownQueriesDoNotWaitForGeneratedSchema(t *testing.T) {
 	if count(known) == 0 || count("schemas") > 0 {
 		t.Errorf("at %v there are %d known answers and %d schemas, want an answer first", x.sim.Now(), count(known), count("schemas"))
 	}
+}
+
+// A parent is seldom written twice at once, so a run would be vacuous if only writes could conflict.
+func TestForeignKeyCheckConflictsWithParentWrite(t *testing.T) {
+	s, err := Parse(`name = "parents"
+duration = "3s"
+workload = {name = "foreign-keys", keys = 3, think = "20ms"}
+topology.region = [{name = "here", nodes = 3, clients = 2}]
+`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, _ := runFromText(t, s, 1, "")
+	for _, op := range r.History.Ops {
+		insertsChild := slices.ContainsFunc(op.Actions, func(a history.Action) bool { return a.F == history.Write && strings.Contains(a.Key, "/nulls/") })
+		if insertsChild {
+			if a := op.Actions[0]; a.F != history.Read || !strings.Contains(a.Key, "/parents/") {
+				t.Errorf("%v does not read its parent", op.Actions)
+			}
+			return
+		}
+	}
+	t.Error("no child was written")
 }

@@ -224,9 +224,19 @@ func (x *Transaction) RecordWrite(f history.F, table string, id int64) {
 	x.Op.Actions = append(x.Op.Actions, x.RowWrite(f, table, id))
 }
 
+// RecordRead notes a read of a row, without its result.
+func (x *Transaction) RecordRead(table string, id int64) {
+	x.Op.Actions = append(x.Op.Actions, history.Action{F: history.Read, Key: x.rowKey(table, id)})
+}
+
+// rowKey returns the key that stands for a row in the history.
+func (b *Base) rowKey(table string, id int64) string {
+	return fmt.Sprintf("%s%s/%d", SlotPrefix(int(id)%b.Slots), table, id)
+}
+
 // RowWrite returns the history's action for a write to a row.
 func (b *Base) RowWrite(f history.F, table string, id int64) history.Action {
-	a := history.Action{F: f, Key: fmt.Sprintf("%s%s/%d", SlotPrefix(int(id)%b.Slots), table, id)}
+	a := history.Action{F: f, Key: b.rowKey(table, id)}
 	if f != history.Delete {
 		a.Arg = history.Int(b.NextValue())
 	}

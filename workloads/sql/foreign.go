@@ -78,6 +78,10 @@ func (w *foreign) Once(t env.Task, c *driver.Client) driver.Outcome {
 	made := int64(0)
 	o := w.Transact(t, c, driver.TxnOptions{Name: "foreign key", Priority: w.DrawPriority(c)}, func(x *driver.Transaction) (err error) {
 		made = 0
+		if what != 4 {
+			// Most transactions only check the parent, and that is where they meet its writers.
+			x.RecordRead("parents", p)
+		}
 		switch what {
 		case 0:
 			return w.come(t, x, p)
