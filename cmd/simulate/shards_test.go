@@ -307,7 +307,7 @@ func TestSweepInCI(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"\n| Failed check linearizable | safety violation: linearizable: key x: ", " | 2 of 20 | mixed, seed 1 | ", "\n| guarantee | all runs | node loss |", "so the sweep is vacuous: merges"} {
+	for _, want := range []string{"\n| Failed check linearizable | safety violation: linearizable: key x: ", " | 2 of 20 | mixed, seed 1 | ", "\n| guarantee | all runs | node loss |", "so the sweep is at best vacuous: merges"} {
 		if !strings.Contains(string(summary), want) {
 			t.Errorf("the page lacks %q:\n%s", want, summary)
 		}

@@ -135,7 +135,7 @@ func (s *sweeping) notes(sum *summary) (notes []string) {
 	}
 	for _, t := range sum.Scenarios {
 		if len(t.Missing) > 0 {
-			notes = append(notes, fmt.Sprintf("%s requires events that none of its runs had, so the sweep is vacuous: %s.", t.Scenario, strings.Join(t.Missing, ", ")))
+			notes = append(notes, fmt.Sprintf("%s requires events that none of its runs had, so the sweep is at best vacuous: %s.", t.Scenario, strings.Join(t.Missing, ", ")))
 		}
 	}
 	for _, sentence := range sum.absentKnown() {

@@ -255,7 +255,7 @@ func printRangeEvents(w io.Writer, tallies []tally) {
 		}
 		fmt.Fprintf(w, "\n%s: ranges: %s\n", c.Scenario, cmp.Or(strings.Join(happened, ", "), "no events"))
 		if len(c.Missing) > 0 {
-			fmt.Fprintf(w, "  NEVER in %d runs: %s; the scenario requires these events, so the sweep is vacuous\n", c.Counted, strings.Join(c.Missing, ", "))
+			fmt.Fprintf(w, "  NEVER in %d runs: %s; the scenario requires these events, so the sweep is at best vacuous\n", c.Counted, strings.Join(c.Missing, ", "))
 		}
 		if len(never) > 0 {
 			fmt.Fprintf(w, "  never in %d runs: %s\n", c.Counted, strings.Join(never, ", "))
@@ -275,7 +275,7 @@ func printGoals(w io.Writer, tallies []tally) {
 			fmt.Fprintf(w, "  never in %d runs: %s\n", c.Runs, e.Kind)
 		}
 		if len(c.Missing) > 0 && len(unmet) > 0 {
-			fmt.Fprintln(w, "  the program requires these to hold, so the sweep is vacuous")
+			fmt.Fprintln(w, "  the program requires these to hold, so the sweep is at best vacuous")
 		}
 	}
 }
