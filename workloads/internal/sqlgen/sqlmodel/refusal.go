@@ -68,7 +68,8 @@ func (g *Generator) orphan(t *table, f foreignKey) string {
 	switch {
 	case len(keys) == 1 && !keys[0].unnamed && g.chance(50):
 		return g.refused(codeDependents, dropIndexSQL(t, keys[0].name))
-	case !t.inPrimaryKey(c.expr) && g.chance(70):
+	// The primary key or a computed column would be another reason to refuse, perhaps with another code.
+	case !t.inPrimaryKey(c.expr) && !t.isInput(c.expr) && g.chance(70):
 		return g.refused(codeDependents, "ALTER TABLE "+t.name+" DROP COLUMN "+c.sql)
 	case g.chance(50):
 		return g.refused(codeDependents, "DROP TABLE "+t.name)

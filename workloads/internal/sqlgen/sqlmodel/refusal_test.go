@@ -27,3 +27,18 @@ func TestDoubleUpsertLeavesItsRowUnchanged(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheForeignKeyKeepsAnOrphanedColumn(t *testing.T) {
+	referenced := newColumn("v", intType)
+	for _, input := range []expr{referenced, newColumn("w", intType)} {
+		g := New(1, Options{})
+		parent := &table{name: "t", columns: []column{{expr: referenced}, {expr: newColumn("k", intType), computed: &input}}}
+		dropped := false
+		for range 20 {
+			dropped = dropped || strings.Contains(g.orphan(parent, foreignKey{parentColumns: []string{"v"}}), "DROP COLUMN")
+		}
+		if want := input.sql != referenced.sql; dropped != want {
+			t.Errorf("k is computed from %s: dropped is %t, want %t", input.sql, dropped, want)
+		}
+	}
+}
