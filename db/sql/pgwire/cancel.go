@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -20,8 +21,8 @@ const (
 
 // newCancelKey returns the secret key for a new connection.
 //
-// If all users are trusted, the key only prevents mistakes. It then depends on nothing but the
-// process ID, so that a recorded cancel request also works in a run with another seed.
+// If all users are trusted, the key only prevents mistakes. It is then not random, so that a recorded
+// cancel request also works in a run with another seed.
 func (srv *server) newCancelKey(pid uint32) []byte {
 	if srv.RequirePasswords {
 		return scram.RandomBytes(env.Secrets(srv.Env, "sql/cancel keys"), 4)
@@ -29,7 +30,13 @@ func (srv *server) newCancelKey(pid uint32) []byte {
 	var b [12]byte
 	binary.BigEndian.PutUint32(b[:], pid>>connectionBits)
 	binary.BigEndian.PutUint64(b[4:], uint64(pid&connectionMask))
-	return binary.BigEndian.AppendUint32(nil, uint32(xxhash.Sum64(b[:])))
+	input := b[:]
+	// Process IDs repeat after a restart, and drivers send a cancel request when they find a connection
+	// broken. The first incarnation adds nothing, because stored recordings have its keys.
+	if _, incarnation, _ := strings.Cut(srv.SQL.Name(), "/"); incarnation != "1" {
+		input = append(input, incarnation...)
+	}
+	return binary.BigEndian.AppendUint32(nil, uint32(xxhash.Sum64(input)))
 }
 
 // cancel handles the body of a CancelRequest. A client may send it to any node, which forwards it
