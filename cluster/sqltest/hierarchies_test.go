@@ -27,6 +27,21 @@ func TestHierarchyScriptsOnPostgres(t *testing.T) {
 	runScriptsOnPostgres(t, "hierarchies")
 }
 
+func TestOnConflictWithoutPartitions(t *testing.T) {
+	session := openReference(t, replaydb.Reference(true))
+	for _, step := range []struct{ sql, code string }{
+		{"CREATE TABLE t (a int, b int, CONSTRAINT uq UNIQUE (a)) PARTITION BY LIST (a)", ""},
+		{"INSERT INTO t VALUES (1, 2) ON CONFLICT (a) DO UPDATE SET b = 3", "23514"},
+		{"INSERT INTO t VALUES (1, 2) ON CONFLICT ON CONSTRAINT uq DO NOTHING", "23514"},
+		{"INSERT INTO t SELECT 1, 2 WHERE false ON CONFLICT (a) DO NOTHING", ""},
+		{"INSERT INTO t VALUES (1, 2) ON CONFLICT (b) DO NOTHING", "42P10"},
+	} {
+		if got, err := session.Exec(step.sql); err != nil || got.Code != step.code {
+			t.Errorf("%s: got %q %s, %v, want %q", step.sql, got.Code, got.Message, err, step.code)
+		}
+	}
+}
+
 // TestPartitionsOnSeveralNodes checks that a node with cached plans and descriptors puts no row into
 // the default partition that belongs in a new one.
 func TestPartitionsOnSeveralNodes(t *testing.T) {

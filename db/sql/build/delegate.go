@@ -389,8 +389,9 @@ func (m *mutator) ownIndex(x *catalog.Index) *catalog.Index {
 }
 
 // isLocal reports whether ix belongs to a partition alone, and not to the table that the statement names.
+// A table without partitions is its own member.
 func (m *mutator) isLocal(ix *catalog.Index) bool {
-	if m.root == nil || m.root.t.PartitionKey == nil {
+	if m.root == nil || m.root.t.PartitionKey == nil || m.t.ID == m.root.t.ID {
 		return false
 	}
 	if ix == m.t.Primary() && m.t.Column(ix.Columns[0].Column).Hidden {
