@@ -248,8 +248,8 @@ func quoteLiteral(s string) string {
 	return q
 }
 
-// format is format('%s %I %L', ...), with positions (%2$s) and widths (%-10s, %*s).
-func format(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+// format implements format('%s %I %L', ...), with positions (%2$s) and widths (%-10s, %*s).
+func format(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 	if a[0] == nil {
 		return nil, nil
 	}
@@ -301,6 +301,10 @@ func format(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			return nil, err
 		}
 		next++
+		// The arguments do not show this work, so the call was not paced for it.
+		if err := c.Spend(boundedCount(types.Int(width))); err != nil {
+			return nil, err
+		}
 		p, err := padText(s, int64(max(width, utf8.RuneCountInString(s))), " ", !left)
 		if err != nil {
 			return nil, err
