@@ -98,11 +98,19 @@ func (c circumstances) counts(r *run.Result, required []string) bool {
 
 // isVacuous reports whether a run tested too little. Every passing run that was cut has that exit code, so
 // only its circumstances can show what it tested.
-func isVacuous(r *run.Result) bool { return r.Exit == run.ExitVacuous && !r.Cut }
+func isVacuous(r *run.Result) bool { return r.Exit == run.ExitVacuous && !r.Cut || isWeakPass(r) }
+
+// isWeakPass reports whether a run is unknown only because checks that passed had too little to see,
+// such as too few writes that were read back. Unlike a search that gave up, they have missed no violation.
+func isWeakPass(r *run.Result) bool {
+	isUnknown := func(v run.Verdict) bool { return v.Exit() == run.ExitUnknown }
+	gaveUp := func(v run.Verdict) bool { return isUnknown(v) && v.Sensitivity == nil }
+	return r.Exit == run.ExitUnknown && slices.ContainsFunc(r.Verdicts, isUnknown) && !slices.ContainsFunc(r.Verdicts, gaveUp)
+}
 
 // isDecided reports whether all checks of a run came to a result.
 func isDecided(r *run.Result) bool {
-	return r.Exit == run.ExitOK || r.Exit == run.ExitVacuous || r.Violated()
+	return r.Exit == run.ExitOK || r.Exit == run.ExitVacuous || r.Violated() || isWeakPass(r)
 }
 
 func (c circumstances) lacks(name string) bool {

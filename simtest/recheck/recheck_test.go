@@ -54,6 +54,8 @@ func TestAnswers(t *testing.T) {
 		{"seldom in the circumstances", keptCase(".", once(".", "-")), []string{cannotTell, "unreached []", "It is stale. An answer needs", "probe: p (in 1)"}},
 		{"vacuous", keptCase(".", "V"), []string{cannotTell, "unreached []", "were vacuous, which is no evidence", "vacuous: b:"}},
 		{"undecided original", keptCase(".", ".U"), []string{cannotTell, "had no verdict", "unknown: a:"}},
+		{"some weak passes", keptCase(".", ".W"), []string{"gone, exit 0"}},
+		{"only weak passes", keptCase(".", "W"), []string{cannotTell, "were vacuous, which is no evidence"}},
 		{"undecided reduced form", keptCase(".U", "."), []string{cannotTell, "The reduced form: ", "had no verdict", "!So only"}},
 		{"small budget", keptCase(".", ".").withRates(half, rateOf(2, 1000)), []string{cannotTell, "as a test true", "The budget ended first"}},
 		{"rare and stale", keptCase(".", "-").withRates(half, rateOf(2, 1000)), []string{cannotTell, "as a test false"}},

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )
@@ -31,6 +32,7 @@ type scripted struct {
 //	f  the same, with a new trace  t  a pass with a new trace       V  vacuous
 //	O  another violation           -  a pass without the probe      I  an internal error
 //	D  a pass with a doubt         G  a pass that misses a branch   E  a usage error, and no run
+//	W  a pass that is unknown, because too few writes were read back
 func trialOfLetter(letter byte) *Trial {
 	t := trialOf(run.WordOK, run.WordOK, "probe: p")
 	r := t.Result
@@ -52,6 +54,8 @@ func trialOfLetter(letter byte) *Trial {
 		r.Obligations[0].Status = run.StatusPartlyMet
 	case 'U':
 		r.Verdicts[0].Verdict = run.WordUnknown
+	case 'W': // a pass that was withdrawn
+		r.Verdicts[0].Verdict, r.Verdicts[0].Sensitivity = run.WordUnknown, &checker.Sensitivity{ReadBack: 1, Unread: 9}
 	case 'V':
 		r.Verdicts[1].Verdict = run.WordVacuous
 	case 'I':
