@@ -96,13 +96,7 @@ func constraintsOf(rows [][]types.Datum) []*constraint {
 // The database decides that, since it accepts only an immutable expression as a partition key. The
 // question replaces the open transaction, which is read-only and may have failed.
 func (c *constraint) dependsOnWriter(t env.Task, db *comparisons) (bool, error) {
-	restart := func(begin string) error {
-		_, rollbackErr := db.Exec(t, "ROLLBACK")
-		_, beginErr := db.Exec(t, begin)
-		db.searched = "public"
-		return cmp.Or(rollbackErr, beginErr)
-	}
-	if err := errors.Join(restart("BEGIN READ WRITE"), db.switchDialect(t, "postgresql"), db.searchSchemaOf(t, c.table)); err != nil {
+	if err := errors.Join(db.restart(t, "BEGIN READ WRITE"), db.switchDialect(t, "postgresql"), db.searchSchemaOf(t, c.table)); err != nil {
 		return false, err
 	}
 	_, refusal := db.Exec(t, "CREATE TEMP TABLE simulate_volatility (LIKE "+c.table+") PARTITION BY LIST (("+c.where+"))")
@@ -110,7 +104,20 @@ func (c *constraint) dependsOnWriter(t env.Task, db *comparisons) (bool, error) 
 		return false, refusal
 	}
 	mutable := refusal != nil && strings.Contains(refusal.Error(), "IMMUTABLE")
-	return mutable, errors.Join(restart("BEGIN READ ONLY"), db.switchDialect(t, "cockroachdb"))
+	return mutable, db.resume(t)
+}
+
+// restart replaces the open transaction, which may have failed, by one that the statement begin opens.
+func (c *comparisons) restart(t env.Task, begin string) error {
+	_, rollbackErr := c.Exec(t, "ROLLBACK")
+	_, beginErr := c.Exec(t, begin)
+	c.searched = "public"
+	return cmp.Or(rollbackErr, beginErr)
+}
+
+// resume opens a new transaction for the remaining comparisons.
+func (c *comparisons) resume(t env.Task) error {
+	return errors.Join(c.restart(t, "BEGIN READ ONLY"), c.switchDialect(t, "cockroachdb"))
 }
 
 // isTransient reports whether an error is one of a connection, a rollback or a cancellation.
@@ -217,6 +224,11 @@ func (r *Result) checkConstraint(t env.Task, db *comparisons, c *constraint) err
 		return err
 	}
 	rows, queryErr := db.ask(t, c.table, query)
+	// A table's definition can call the function of an extension that is not installed, but a query cannot.
+	if e, ok := queryErr.(*sqlstate.Error); ok && strings.HasPrefix(e.Hint, "It needs CREATE EXTENSION") {
+		r.uninstalled++
+		return db.resume(t)
+	}
 	fails := len(rows) > 0 || queryErr != nil && !isTransient(queryErr)
 	// The sessions of built-in workloads have the settings of this one, so their conditions must hold.
 	if fails && c.kind == checkKind && db.Scope != DefaultSchema {

@@ -130,6 +130,13 @@ func TestOnlyImmutableChecksAreViolated(t *testing.T) {
 				t.Errorf("%s: got %+v, %v", where, r, err)
 			}
 		}
-		return nil
+		// Nor can a condition be violated that no query can evaluate.
+		var r Result
+		err = r.checkConstraint(task, db, &constraint{kind: checkKind, table: "public.e", where: "similarity(day::text, 'a') > 1"})
+		if err != nil || len(r.broken) != 0 || r.uninstalled != 1 {
+			t.Errorf("without pg_trgm: got %+v, %v", r, err)
+		}
+		_, err = db.Exec(task, "SELECT 1") // the next constraint needs a transaction that has not failed
+		return err
 	})
 }

@@ -32,6 +32,7 @@ type Result struct {
 	constraints int
 	unchecked   int // foreign keys to other databases
 	unstable    int // see constraint.dependsOnWriter
+	uninstalled int // constraints that need a missing extension
 	broken      []string
 	err         error // why the check did not finish
 	done        bool
@@ -301,6 +302,9 @@ func (c *Result) Verdicts() []checker.Verdict {
 	constraints := checker.Verdict{Check: "constraints", Valid: checker.OK, Summary: fmt.Sprintf("every row satisfies the %d constraints", c.constraints)}
 	if c.unstable > 0 {
 		constraints.Summary += "; not checked: " + checker.Plural(c.unstable, "condition") + " on the time or the session"
+	}
+	if c.uninstalled > 0 {
+		constraints.Summary += "; not checked: " + checker.Plural(c.uninstalled, "condition") + " whose extension is not installed"
 	}
 	if c.unchecked > 0 {
 		constraints.Summary += "; not checked: " + checker.Plural(c.unchecked, "foreign key") + " to another database"
