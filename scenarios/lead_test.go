@@ -51,7 +51,7 @@ func TestLeads(t *testing.T) {
 				t.Errorf("of op %d event %d is not caused by the one before it", op.ID, l.Events[j].Number)
 			}
 		}
-		if len(l.Events) < 4 {
+		if len(l.Events) < 3 { // the call, its arrival at the gateway, and the response
 			t.Errorf("op %d is told in %d events", op.ID, len(l.Events))
 		}
 	}

@@ -254,7 +254,7 @@ func TestBrokenStores(t *testing.T) {
 		"append with stale snapshots":            "strict serializability; no stale reads",
 		"append with rollbacks are ignored":      readCommitted + "consistent order; valid responses",
 		"registers with limits are ignored":      "valid responses",
-		"registers with lost writes":             readCommitted + "durability; consistent order",
+		"registers with lost writes":             readCommitted + "durability; correct contents; consistent order",
 		"bank with no validation":                serializable + "snapshot isolation; application invariants; consistent order",
 		"sequential with old keys are forgotten": readCommitted + "durability; correct contents",
 	}

@@ -48,7 +48,9 @@ func compareNames(t *testing.T, seeds int, postgres bool, generate func(r *named
 			session.Close()
 		}
 		for i, want := range runs[0].results {
-			if got := runs[1].results[i]; got.Code != want.Code {
+			got := runs[1].results[i]
+			// A name can also be an argument. As a time zone, rt19 is valid in POSIX's notation.
+			if got.Code != want.Code && !strings.HasPrefix(got.Message, "time zone ") {
 				t.Errorf("seed %d:\n%s\n  %s %s\n%s\n  %s %s", seed, runs[0].sql[i], want.Code, want.Message, runs[1].sql[i], got.Code, got.Message)
 				break
 			}

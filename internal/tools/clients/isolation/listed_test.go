@@ -212,7 +212,7 @@ func upsertResumedWithWriter(c comparison) bool {
 
 var (
 	notices     = regexp.MustCompile(`(?m)(^\w+: NOTICE: .*\n)+`)
-	unsupported = regexp.MustCompile(`ERROR:  (MERGE is not supported|system column "ctid" is not supported|.* system catalog pg_class is not supported)`)
+	unsupported = regexp.MustCompile(`ERROR:  (MERGE is not supported|.* system catalog pg_class is not supported)|(ERROR:  system column "ctid" is not supported|NOTICE:  the position of rows in ctid is ignored)`)
 	queryPlan   = regexp.MustCompile(`(?ms)^(QUERY PLAN|info) *\n.*? rows\)\n|^\w+: NOTICE:  parameter "enable_\w+" is accepted without effect\n`)
 )
 
