@@ -55,6 +55,15 @@ func newModel(t *testing.T, plan string, ranges ...string) *Model {
 	return m
 }
 
+// shrinkSystem returns a change that leaves the system range with the voters n1 and n2 from a time on.
+func shrinkSystem(at time.Duration) func(*Model) {
+	return func(m *Model) {
+		r := m.Ranges[0]
+		r.Voters[0].To = at
+		r.Voters = append(r.Voters, Voters{Period: Period{at, Forever}, Nodes: []string{"n1", "n2"}})
+	}
+}
+
 func TestRule(t *testing.T) {
 	const three, five, spread = "n1 n2 n3", "n1 n2 n3 n4 n5", "n1 n3 n5"
 	for _, c := range []struct {
@@ -79,6 +88,8 @@ func TestRule(t *testing.T) {
 		{"system moved by a fault", "scatter r1;crash n1,n3", three, five, nil, systemLost},
 		{"table has just grown", "crash n1,n3", three, five, func(m *Model) { m.Ranges[1].Voters[0].From = 45 * second }, systemLost},
 		{"table grew long ago", "crash n1,n3", three, five, func(m *Model) { m.Ranges[1].Voters[0].From = 25 * second }, ""},
+		{"system is being repaired", "crash n1", three, "n4 n5 n6", shrinkSystem(45 * second), systemLost},
+		{"system was not repaired", "crash n1", three, "n4 n5 n6", shrinkSystem(25 * second), ""},
 		{"voters cut off from the system", "partition halves n4|n1,n2,n3", "n4", three, nil, systemLost},
 		{"starting voter", "crash n1", "n6", three, func(m *Model) { m.Ranges[1].Voters[0].Absent = []string{"n2"} }, noMajority},
 		{"no forwarding", "partition partial n6,n1", three, three, func(m *Model) { m.Direct = true }, indirect},

@@ -145,7 +145,8 @@ func (x *instant) reachesSystem(node string) bool {
 }
 
 // someTableMustSurvive reports whether the voters of some range were placed to survive any failure as
-// large as the one that a node sees. A range that keeps its majority by luck does not count.
+// large as the one that a node sees. A range that keeps its majority by luck does not count. A voter
+// that a system range has lost since its placement settled is a part of the failure.
 func (x *instant) someTableMustSurvive(node string) bool {
 	settled, ok := x.model.settledBefore(x.From)
 	if !ok || x.model.SystemPlaced || !x.neighborsAreConnected(node) {
@@ -154,12 +155,27 @@ func (x *instant) someTableMustSurvive(node string) bool {
 	lost := slices.DeleteFunc(slices.Clone(x.nodes), func(p nemesis.Place) bool {
 		return x.isHealthy(p.Name) && x.health.Connected(node, p.Name) && !x.lacksSystemReplica(p.Name)
 	})
+	// The repair after an earlier fault may remove a dead voter before it adds the new one.
+	missing := max(0, x.fewestSystemVoters(settled)-x.fewestSystemVoters(x.From))
+	lost = append(lost, make([]nemesis.Place, missing)...)
 	return slices.ContainsFunc(x.model.Ranges, func(r *Range) bool {
 		if r.System || x.lacksMajority(r, node, x.isHealthy) != "" {
 			return false
 		}
 		return slices.ContainsFunc(r.Voters, func(v Voters) bool { return v.contains(settled) && x.survivesAnySuch(v.Nodes, lost) })
 	})
+}
+
+// fewestSystemVoters returns the size of the smallest configuration of a system range at a time, or 0 if none is known.
+func (x *instant) fewestSystemVoters(at time.Duration) (fewest int) {
+	for _, r := range x.system {
+		for _, v := range r.Voters {
+			if v.contains(at) {
+				fewest = min(len(v.Nodes), cmp.Or(fewest, len(v.Nodes)))
+			}
+		}
+	}
+	return fewest
 }
 
 func (x *instant) lacksSystemReplica(node string) bool {
