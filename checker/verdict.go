@@ -128,6 +128,8 @@ type Verdict struct {
 	Event uint64 `json:"event,omitempty"`
 	// Since is from when on it was wrong, in virtual ns, where a time is known and no event.
 	Since int64 `json:"since_ns,omitempty"`
+	// Until is when an outage that began at Since ended, or 0 if that is not known.
+	Until int64 `json:"until_ns,omitempty"`
 	// LastCorrect is when a check that takes samples last saw a correct state, in virtual ns. The
 	// violation began at some time after that. It is 0 for other checks.
 	LastCorrect int64 `json:"last_correct_ns,omitempty"`

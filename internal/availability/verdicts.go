@@ -72,6 +72,7 @@ func (r *Report) AddLate(v checker.Verdict) checker.Verdict {
 	}
 	if v.Valid != checker.Violation {
 		v.Valid, v.Unjudged, v.Summary, v.Since = checker.Violation, false, late[0].String(), int64(late[0].From)
+		v.Until = int64(late[0].To)
 		late = late[1:]
 	}
 	for _, o := range late[:min(len(late), maxListed)] {

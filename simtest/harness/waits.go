@@ -61,7 +61,7 @@ func (o *Outcome) describeHang() error {
 }
 
 // stalledOperation returns the operation that best shows a liveness violation, or nil. If the check
-// names only a time, that is the slowest operation within the liveness bound from then.
+// names only times, that is the slowest operation between them, and within the liveness bound.
 func (o *Outcome) stalledOperation(v *checker.Verdict) (slowest *history.Op) {
 	named := slices.Concat(v.WrongOps, v.Ops)
 	length := func(op *history.Op) int64 { return min(op.Return, int64(o.End)) - op.Call }
@@ -72,6 +72,7 @@ func (o *Outcome) stalledOperation(v *checker.Verdict) (slowest *history.Op) {
 				return op
 			}
 		case v.Since == 0 || op.Return == history.Never || op.Return < v.Since || op.Call > v.Since+int64(o.Liveness):
+		case v.Until > 0 && op.Call > v.Until: // it may have met a later fault
 		case slowest == nil || length(op) > length(slowest):
 			slowest = op
 		}
