@@ -182,7 +182,12 @@ func TestSameRunWhateverTheHost(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	account(t, runs[0]) // what the first run alone leaves behind are things made once
+	// The first run leaves behind what is made only once, and a run with a fixture leaves it in a cache.
+	for i, r := range runs {
+		if i == 0 || r.Scenario.Workload.Fixture {
+			account(t, r)
+		}
+	}
 	goroutines, heap := runtime.NumGoroutine(), live()
 	got, flipped := sideBySide(t, runs)
 	if err := other.Wait(); err != nil {
