@@ -12,6 +12,22 @@ import (
 // optimisticAttempts is the number of epochs in which a transaction's plain reads take no locks.
 const optimisticAttempts = 3
 
+// starvingSpanBytes is the least budget for the reads of a starving transaction. It is CockroachDB's
+// budget for all transactions.
+const starvingSpanBytes = 4 << 20
+
+// isStarving reports whether a writing transaction has used up its optimistic attempts.
+func isStarving(txn *kv.Txn) bool { return txn.Epoch >= optimisticAttempts && txn.IsLocking() }
+
+// readBudget returns the bytes of spans beyond which the reads of this attempt are condensed. A
+// condensed span includes keys that were not read, and no lock keeps those from changing.
+func (c *coordinator) readBudget() int {
+	if isStarving(c.txn) {
+		return max(c.s.set.refreshBytes, starvingSpanBytes)
+	}
+	return c.s.set.refreshBytes
+}
+
 // readLocker is the link before the sequencer that keeps a writing transaction from starving.
 //
 // Some transactions are pushed in each attempt, wherever it begins: one that takes longer than
@@ -34,7 +50,7 @@ func (l *readLocker) noteChanged(s keys.Span) {
 
 // Send implements kv.Sender.
 func (l *readLocker) Send(t env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
-	starving := ba.Txn.Epoch >= optimisticAttempts && ba.Txn.IsLocking()
+	starving := isStarving(ba.Txn)
 	// With MixedLevels, clients can rely on a statement taking the same locks as in PostgreSQL.
 	mayLock := !ba.Txn.MixedLevels && ba.WaitPolicy == kv.WaitBlock
 	if starving && mayLock {

@@ -12,9 +12,14 @@ import (
 
 // attemptsBesideWriter returns the number of attempts of a transaction that reads a key which changes
 // all the time, pauses, and writes another key. Its first pause is longer than closed.lag.
-func attemptsBesideWriter(t *testing.T, read kv.Request, laterPauses time.Duration) (attempts int) {
+func attemptsBesideWriter(t *testing.T, read kv.Request, laterPauses time.Duration) int {
 	t.Helper()
-	sqltest.New(t, 1).Do(func(task env.Task, e env.Env, db *kv.DB) error {
+	return attemptsIn(sqltest.New(t, 1), laterPauses, read)
+}
+
+// attemptsIn is like attemptsBesideWriter, for any world and reads. The key that changes is "a".
+func attemptsIn(w *sqltest.World, laterPauses time.Duration, reads ...kv.Request) (attempts int) {
+	w.Do(func(task env.Task, e env.Env, db *kv.DB) error {
 		e.Go("writer", func(task env.Task) {
 			for task.Sleep(100*time.Millisecond) == nil {
 				_, _ = db.Put(task, leafKey("a"), []byte("x")) // without writes there is only one attempt
@@ -26,7 +31,7 @@ func attemptsBesideWriter(t *testing.T, read kv.Request, laterPauses time.Durati
 			if attempts > 10 {
 				return errors.New("the transaction starves")
 			}
-			if _, err := tx.Batch(task, kv.Header{}, read); err != nil {
+			if _, err := tx.Batch(task, kv.Header{}, reads...); err != nil {
 				return err
 			}
 			if err := task.Sleep(pause); err != nil {
@@ -51,5 +56,13 @@ func TestStarvingTransactionLocksItsReads(t *testing.T) {
 		if n := attemptsBesideWriter(t, read, 4*time.Second); n != 4 {
 			t.Errorf("%s: %d attempts, want three without locks and one with them", read.Method(), n)
 		}
+	}
+}
+
+func TestStarvingTransactionDoesNotCondenseItsReads(t *testing.T) {
+	w := sqltest.With(t, 1, map[string]int64{"txn.refresh_span_bytes": 1})
+	// The span that joins these two includes the key that changes.
+	if n := attemptsIn(w, 4*time.Second, &kv.GetRequest{Key: leafKey("0")}, &kv.GetRequest{Key: leafKey("c")}); n != 4 {
+		t.Errorf("%d attempts, want three with condensed reads and one without", n)
 	}
 }
