@@ -113,24 +113,32 @@ func TestRowMovedBehindRewriteGetsItsEntries(t *testing.T) {
 	for _, index := range []string{"INDEX i (v)", "UNIQUE INDEX i (v)", "INVERTED INDEX i (a)"} {
 		t.Run(index, func(t *testing.T) {
 			w := sqltest.With(t, 1, map[string]int64{"sql.online": 1, "sql.backfill.rows": 2})
-			s, blocker := openSession(t, w, 0), openSession(t, w, 0)
+			s, blocker, next := openSession(t, w, 0), openSession(t, w, 0), openSession(t, w, 0)
 			s.run("CREATE TABLE t (k INT PRIMARY KEY, n INT NOT NULL, v INT, a INT[], o INT, " + index + ")")
 			s.run("INSERT INTO t SELECT i, i, i, ARRAY[i] FROM generate_series(1, 30) AS g (i)")
 			alter := startPausedJob(t, w, "ALTER TABLE t ALTER PRIMARY KEY USING COLUMNS (n)")
-			// The blocker must lease the version in which the backfill runs, or the job would wait before it.
-			s.holdLease()
+			blocker.holdLease()
 			alter("running")
-			blocker.run("BEGIN PRIORITY HIGH; UPDATE t SET o = 0 WHERE k = 10")
-			s.run("COMMIT")
-			w.Sleep(3 * time.Second)
-			s.run("UPDATE t SET k = 0 WHERE k = 30")
+			// Some row is always locked, so the backfill advances only a little between two moves. It takes
+			// several of them to reach the second pass, which copies the index.
+			const moves = 12
+			for i := range moves {
+				next.run(fmt.Sprint("BEGIN PRIORITY HIGH; UPDATE t SET o = 0 WHERE k = ", 15-i))
+				blocker.run("COMMIT")
+				blocker, next = next, blocker
+				w.Sleep(3 * time.Second)
+				s.run(fmt.Sprintf("UPDATE t SET k = k - 31 WHERE k = %d", 30-i))
+			}
 			blocker.run("COMMIT")
 			w.Sleep(10 * time.Second)
-			condition := "v = 30"
-			if strings.HasPrefix(index, "INVERTED") {
-				condition = "a @> ARRAY[30]"
+			s.expect("SELECT status FROM [SHOW JOBS]", "status\n  succeeded\n")
+			for v := 30; v > 30-moves; v-- {
+				condition := fmt.Sprint("v = ", v)
+				if strings.HasPrefix(index, "INVERTED") {
+					condition = fmt.Sprintf("a @> ARRAY[%d]", v)
+				}
+				s.expect("SELECT k FROM t@i WHERE "+condition, fmt.Sprintf("k\n  %d\n", v-31))
 			}
-			s.expect("SELECT k FROM t@i WHERE "+condition, "k\n  0\n")
 		})
 	}
 }
