@@ -8,6 +8,7 @@ import (
 	"context"
 	"database/sql"
 	"database/sql/driver"
+	"errors"
 	"fmt"
 	"os"
 	"strconv"
@@ -47,7 +48,33 @@ func (c connector) Connect(ctx context.Context) (driver.Conn, error) {
 type conn struct{ driver.Conn }
 
 func (c conn) PrepareContext(ctx context.Context, q string) (driver.Stmt, error) {
-	return c.Conn.(driver.ConnPrepareContext).PrepareContext(ctx, translate(q))
+	s, err := c.Conn.(driver.ConnPrepareContext).PrepareContext(ctx, translate(q))
+	if err != nil {
+		return nil, exitIfLost(err)
+	}
+	return stmt{s}, nil
+}
+
+type stmt struct{ driver.Stmt }
+
+func (s stmt) QueryContext(ctx context.Context, args []driver.NamedValue) (driver.Rows, error) {
+	rows, err := s.Stmt.(driver.StmtQueryContext).QueryContext(ctx, args)
+	return rows, exitIfLost(err)
+}
+
+func (s stmt) ExecContext(ctx context.Context, args []driver.NamedValue) (driver.Result, error) {
+	result, err := s.Stmt.(driver.StmtExecContext).ExecContext(ctx, args)
+	return result, exitIfLost(err)
+}
+
+// exitIfLost ends the program if a statement's connection is lost, and otherwise returns err. The workload runs
+// statements of a sql.Conn while a transaction holds it, so database/sql would wait for ever to close it.
+func exitIfLost(err error) error {
+	if errors.Is(err, driver.ErrBadConn) {
+		fmt.Println("the connection is lost")
+		os.Exit(1)
+	}
+	return err
 }
 
 func (c conn) QueryContext(ctx context.Context, q string, args []driver.NamedValue) (driver.Rows, error) {
