@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"simulacrum/db/codec"
@@ -46,12 +47,17 @@ type Peers struct {
 	handlers map[string]func(env.Task, []byte) ([]byte, error)
 }
 
-// Members returns the nodes of the cluster.
+// Members returns the nodes of the cluster. They include this one, which can have sessions before its
+// first heartbeat has succeeded.
 func (p *Peers) Members(t env.Task) ([]Member, error) {
 	if p.Directory == nil {
 		return []Member{{Node: p.Self}}, nil
 	}
-	return p.Directory.Gateways(t)
+	all, err := p.Directory.Gateways(t)
+	if err == nil && !slices.ContainsFunc(all, func(m Member) bool { return m.Node == p.Self }) {
+		all = append(all, Member{Node: p.Self})
+	}
+	return all, err
 }
 
 // Serve makes the node answer the calls of others.
