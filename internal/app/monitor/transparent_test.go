@@ -196,6 +196,8 @@ func TestTransparent(t *testing.T) {
 		slices.Concat(execute("LISTEN news"), execute("NOTIFY news"), execute("COMMIT"), execute("SELECT 1"), []pgproto3.FrontendMessage{&pgproto3.Sync{}}),
 		append(execute("DELETE FROM t"), &pgproto3.Query{String: "SELECT 1"}, &pgproto3.Query{String: "SELECT 1; SELECT 2"}),
 		append(execute("INSERT INTO t VALUES (1)"), &pgproto3.Query{String: "SELECT 1; SELECT 2"}),
+		append(execute("DELETE FROM t"), &pgproto3.Query{String: "SELECT 1"}, &pgproto3.Query{String: "SELECT 'open; DROP DATABASE d"}),
+		slices.Concat(execute("BEGIN"), execute("DELETE FROM t"), []pgproto3.FrontendMessage{&pgproto3.Query{String: "SELECT 'open; DROP DATABASE d"}}),
 	} {
 		requireEqual(t, conversation{{messages: messages}}, direct, proxied)
 	}

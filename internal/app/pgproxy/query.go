@@ -146,7 +146,9 @@ func (c *Conn) obstacle(text string, all []*Statement) string {
 // parses the whole text, and only then rejects it if it has several statements. response has the
 // warnings and the error of the parser.
 func (c *Conn) checkSyntax(text string) (valid bool, response []message) {
-	if c.status == statusInBlock { // the error must not fail the client's transaction
+	// The error must not fail the client's transaction. After a pipeline without Sync, only a refused query
+	// is checked, which fails it anyway. PostgreSQL 18 may then report a block that allows no savepoint.
+	if c.status == statusInBlock && !c.unsynced {
 		c.hidden("SAVEPOINT simulate_exec")
 		if !c.ok() {
 			return false, nil
