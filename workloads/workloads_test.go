@@ -245,6 +245,8 @@ func TestBrokenStores(t *testing.T) {
 	soak.Slow(t)
 	const serializable = "strict serializability; serializability; no stale reads; "
 	const readCommitted = serializable + "snapshot isolation; monotonic atomic view; read committed; "
+	// Only the longer run also loses a write that a check of contents notices.
+	lostContents := soak.Size("", "correct contents; ")
 	violated := map[string]string{
 		"register with stale reads":              "linearizability; consistent order",
 		"register with lost writes":              "linearizability; durability; consistent order",
@@ -254,7 +256,7 @@ func TestBrokenStores(t *testing.T) {
 		"append with stale snapshots":            "strict serializability; no stale reads",
 		"append with rollbacks are ignored":      readCommitted + "consistent order; valid responses",
 		"registers with limits are ignored":      "valid responses",
-		"registers with lost writes":             readCommitted + "durability; correct contents; consistent order",
+		"registers with lost writes":             readCommitted + "durability; " + lostContents + "consistent order",
 		"bank with no validation":                serializable + "snapshot isolation; application invariants; consistent order",
 		"sequential with old keys are forgotten": readCommitted + "durability; correct contents",
 	}
