@@ -5,6 +5,7 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
+	"simulacrum/db/storage"
 	"simulacrum/sim/env"
 )
 
@@ -25,6 +26,8 @@ type unmeteredEnv struct{ env.Process }
 
 func (unmeteredEnv) Memory(int64) {}
 
+func (unmeteredEnv) Probe(env.Probe) {}
+
 // Entries 2 to 4 are cached when a new leader overwrites the log from entry 1.
 func TestAppendBelowCacheEvictsEntries(t *testing.T) {
 	r, _ := holding()
@@ -37,5 +40,18 @@ func TestAppendBelowCacheEvictsEntries(t *testing.T) {
 	l.push(raftpb.Entry{Index: 1, Term: 2})
 	if len(l.cache) != 1 {
 		t.Errorf("the cache serves overwritten entries: %v", l.cache)
+	}
+}
+
+func TestAppendReplacesConflictingTail(t *testing.T) {
+	r, _ := holding()
+	r.cfg.Env = unmeteredEnv{r.cfg.Env}
+	var l raftLog
+	l.init(r, 1<<20)
+	l.append(new(storage.Batch), []raftpb.Entry{{Index: 1, Term: 1}, {Index: 2, Term: 1}, {Index: 3, Term: 1}})
+	l.append(new(storage.Batch), []raftpb.Entry{{Index: 2, Term: 2}})
+	got, err := l.Entries(1, 3, 1<<20)
+	if err != nil || len(got) != 2 || got[0].Index != 1 || got[1].Term != 2 {
+		t.Errorf("got %v, %v, want entry 1 of term 1 and entry 2 of term 2", got, err)
 	}
 }

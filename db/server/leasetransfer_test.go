@@ -45,6 +45,7 @@ func TestTransferredLeaseEndsWithEpoch(t *testing.T) {
 	others := []string{"n1", "n3", "n4", "n5"}
 	w.net.Cut([]string{"n2"}, others, network.Drop)
 	w.net.Cut(others, []string{"n2"}, network.Drop)
+	n2.machine.Pause()     // or its heartbeats would fail, and it would revoke the lease itself
 	w.run(8 * time.Second) // until n2's liveness record has expired
 	n1.runClient(func(task env.Task) error {
 		_, err := n1.db.Put(task, key, []byte("new"))
@@ -56,6 +57,7 @@ func TestTransferredLeaseEndsWithEpoch(t *testing.T) {
 	}
 
 	var br *kv.BatchResponse
+	n2.machine.Resume()
 	n2.runClient(func(task env.Task) error {
 		task.SetDeadline(n2.proc.Mono() + time.Second)
 		br = target.Send(task, &kv.BatchRequest{Header: kv.Header{RangeID: 2}, Requests: []kv.Request{&kv.GetRequest{Key: key}}})

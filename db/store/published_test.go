@@ -24,6 +24,7 @@ func TestProposalInSnapshotWithNewLeaseIsAmbiguous(t *testing.T) {
 	response := proposer.send(0, inc("n"))
 	r.run(50 * time.Millisecond)
 	r.isolate(proposer, true)
+	proposer.machine.Pause() // or it would notice that it has no quorum, and answer before the snapshot
 	r.hold = nil
 	r.run(8 * time.Second) // until the lease has expired
 	if br := r.onOthers(proposer, inc("n")); br.Err != nil || br.Responses[0].(*kv.IncrementResponse).Value != 2 {
@@ -37,6 +38,7 @@ func TestProposalInSnapshotWithNewLeaseIsAmbiguous(t *testing.T) {
 	})
 	r.run(time.Second)
 	r.isolate(proposer, false)
+	proposer.machine.Resume()
 	r.until(10*time.Second, response.Ready)
 	if br, _ := response.Value(); br.Err == nil || !br.Err.Ambiguous() {
 		t.Errorf("an increment that has applied returned %v, want an ambiguous result", br.Err)

@@ -117,3 +117,10 @@ func TestUniqueCheckOfVirtualColumnBesideExpressionIndex(t *testing.T) {
 		t.Errorf("got %v, want a unique violation", err)
 	}
 }
+
+// An index is in the order of its second column only within each value of the first.
+func TestLimitOverSeveralPrefixesIsSorted(t *testing.T) {
+	const rows = `CREATE TABLE t (k INT PRIMARY KEY, a INT, b INT, INDEX ab (a, b));
+		INSERT INTO t VALUES (1, 1, 5), (2, 1, 6), (3, 2, 1), (4, 2, 2);`
+	expectAlternatives(t, rows, "SELECT b FROM t WHERE a IN (1, 2) ORDER BY b LIMIT 1", "[[1]]", "t@ab")
+}
