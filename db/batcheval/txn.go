@@ -294,7 +294,7 @@ func hidesOwnWrite(requests []kv.Request) bool {
 }
 
 // endOnePhase commits a transaction whose versions are in the same command, unless it was pushed
-// above them. It leaves a marker that refuses a replay of the batch.
+// above them or is staged below them. It leaves a marker that refuses a replay of the batch.
 func (ev *evaluation) endOnePhase(q *kv.EndTxnRequest) (kv.Response, error) {
 	txn := ev.Txn
 	rec, err := ev.record(q.Key, txn.ID)
@@ -314,6 +314,9 @@ func (ev *evaluation) endOnePhase(q *kv.EndTxnRequest) (kv.Response, error) {
 		// A weak transaction may commit at the higher timestamp, but must write its versions there.
 		ev.twoPhases = true
 		return nil, kv.RetryError(kv.RetrySerializable, "written at %s, pushed to %s", ev.Timestamp, txn.WriteTS)
+	}
+	if e := ev.checkStagedTimestamp(q, rec); e != nil {
+		return nil, e
 	}
 	txn.Status = kv.Committed
 	for _, s := range q.LockSpans {

@@ -27,3 +27,17 @@ func TestLateUndividedCommitKeepsStagedTimestamp(t *testing.T) {
 	r.want("status", record.Txn.Status, kv.Staging)
 	r.want("staged at", record.Txn.WriteTS, txn.WriteTS)
 }
+
+// A late attempt that finds no intent of its own commits in one phase, where the same rule holds.
+func TestLateOnePhaseCommitKeepsStagedTimestamp(t *testing.T) {
+	r := newRules(t, 1, nil)
+	txn := r.begin(r.now())
+	late := *txn
+	staging := end(2, "k")
+	staging.InFlight = []kv.SequencedWrite{{Key: key("k"), Sequence: 1}}
+	r.send(kv.Header{}, txn, staging)
+	r.want("status", txn.Status, kv.Staging)
+	r.ok(nil, &kv.GetRequest{Key: key("k")}) // the write must be forwarded past this read
+	br := r.send(kv.Header{CanForwardReadTS: true}, &late, write(1, "k", "v"), end(2, "k"))
+	r.want("first attempt refused", br.Err != nil && br.Err.Kind == kv.TransactionRetry, true)
+}
