@@ -7,8 +7,8 @@ import (
 	"simulacrum/db/kv"
 )
 
-// choose returns the index of the replica to ask next, or -1. The leaseholder comes first if it is
-// reachable, and then the other voters by distance. A follower read begins with the nearest replica
+// choose returns the index of the replica to ask next, or -1. The leaseholder comes first unless the
+// router avoids it, and then the other voters by distance. A follower read begins with the nearest replica
 // that is no learner.
 func (o *op) choose(e *entry, asked []uint8) int {
 	r := o.r
@@ -18,7 +18,7 @@ func (o *op) choose(e *entry, asked []uint8) int {
 	for i := range e.desc.Replicas {
 		d := &e.desc.Replicas[i]
 		isHolder := d.ReplicaID == e.holder && d.Type.Votes()
-		if isHolder && asked[i] < enough && reaches(r.tr, d.NodeID) {
+		if isHolder && asked[i] < enough && !r.avoids(e.desc, d.NodeID) {
 			return i
 		}
 	}

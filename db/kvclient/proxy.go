@@ -14,7 +14,8 @@ import (
 )
 
 // A gateway may be cut off from a leaseholder that the other replicas still reach. The lease then
-// stays where it is, so the request has to go around the cut.
+// stays where it is, so the request has to go around the cut. The same holds for a link that is so
+// slow that short requests time out, although pings do not.
 //
 // The gateway lists the voters that it cannot reach, and asks the others as usual. A replica that
 // refuses the batch acts as a proxy: it forwards the batch to the listed nodes that it can reach, with
@@ -78,10 +79,26 @@ func (q *proxyRequest) String() string {
 // reaches reports whether nothing indicates that a node is down or cut off.
 func reaches(tr Transport, n kv.NodeID) bool { return tr.Distance(n) < distanceFailing }
 
-// unreachableVoters returns the nodes to which the replica on the node via may forward a batch.
-func (r *Router) unreachableVoters(desc *kv.RangeDescriptor, via kv.NodeID) (nodes []kv.NodeID) {
+// slowRoundTrip is longer than a round trip between any two regions, and half of the least time-out
+// of a liveness heartbeat.
+const slowRoundTrip = 500 * time.Millisecond
+
+// avoids reports whether batches for a node should go through another voter of a range: the node is
+// out of reach, or its link is slow and that voter's is much faster.
+func (r *Router) avoids(desc *kv.RangeDescriptor, n kv.NodeID) bool {
+	distance := r.tr.Distance(n)
+	if distance < slowRoundTrip || distance >= distanceUnknown {
+		return distance >= distanceFailing
+	}
+	return slices.ContainsFunc(desc.Replicas, func(d kv.ReplicaDescriptor) bool {
+		return d.Type.Votes() && d.NodeID != r.cfg.Self && r.tr.Distance(d.NodeID) < distance/2
+	})
+}
+
+// avoidedVoters returns the nodes to which the replica on the node via may forward a batch.
+func (r *Router) avoidedVoters(desc *kv.RangeDescriptor, via kv.NodeID) (nodes []kv.NodeID) {
 	for _, d := range desc.Replicas {
-		if d.NodeID != via && d.Type.Votes() && !reaches(r.tr, d.NodeID) {
+		if d.NodeID != via && d.Type.Votes() && r.avoids(desc, d.NodeID) {
 			nodes = append(nodes, d.NodeID)
 		}
 	}

@@ -142,6 +142,35 @@ func TestLatePingStartsProxying(t *testing.T) {
 	c.mustIncrement("n4", 20*time.Millisecond)
 }
 
+// A node behind a steadily slow link counts as reachable, so only its distance shows the need for a proxy.
+func TestProxyAroundSlowLink(t *testing.T) {
+	const delay = 600 * time.Millisecond
+	for _, test := range []struct {
+		gateway string
+		slow    []string
+		proxied bool
+		within  time.Duration
+	}{
+		{"n4", []string{"n1"}, true, 20 * time.Millisecond},
+		{"n2", []string{"n1"}, true, 20 * time.Millisecond},
+		{"n2", []string{"n1", "n3"}, false, 3 * delay},
+	} {
+		c := newLinkedCluster(t, "")
+		c.mustIncrement(test.gateway, time.Second)
+		for _, peer := range []string{"n1", "n3"} {
+			c.procs[test.gateway].node.Connect(peer)
+		}
+		gateway := []string{test.gateway}
+		c.net.Degrade(gateway, test.slow, network.LinkFault{Delay: delay})
+		c.net.Degrade(test.slow, gateway, network.LinkFault{Delay: delay})
+		c.run(time.Minute)
+		c.mustIncrement(test.gateway, test.within)
+		if proxied := c.s.ProbeCount(rules.BatchProxied) > 0; proxied != test.proxied {
+			t.Errorf("slow links from %s to %v: proxied is %t", test.gateway, test.slow, proxied)
+		}
+	}
+}
+
 func TestOldLeaseholderServesWhileFollowerIsCutOff(t *testing.T) {
 	c := newLinkedCluster(t, "n1 n2 n3")
 	c.setHolder("k", 2)

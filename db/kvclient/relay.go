@@ -67,11 +67,15 @@ func (o *op) chooseRelay(desc *kv.RangeDescriptor) (relay kv.NodeID, ok bool) {
 
 // reachesMajority reports whether more than half of a range's voters seem to be reachable.
 func (r *Router) reachesMajority(desc *kv.RangeDescriptor) bool {
-	voters := 0
+	voters, reached := 0, 0
 	for _, d := range desc.Replicas {
-		if d.Type.Votes() {
-			voters++
+		if !d.Type.Votes() {
+			continue
+		}
+		voters++
+		if reaches(r.tr, d.NodeID) {
+			reached++
 		}
 	}
-	return 2*len(r.unreachableVoters(desc, r.cfg.Self)) < voters
+	return 2*reached > voters
 }
