@@ -189,6 +189,11 @@ func (g *spaceGuard) tick() {
 		g.peakData = 0
 		return
 	}
+	// The node's own writes, such as the bound of its clock, never stop. Their log must be flushed while
+	// the table still fits.
+	if size := g.s.cfg.Engine.MemtableBytes(); g.available/4 < size && size < g.available {
+		g.s.cfg.Engine.Reclaim()
+	}
 	var data int64
 	for _, r := range g.s.replicas {
 		data += r.State().Stats.Total()

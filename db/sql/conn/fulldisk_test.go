@@ -206,3 +206,18 @@ func TestNoWritesFillTheDisk(t *testing.T) {
 		})
 	}
 }
+
+// A node writes its clock's bound for as long as it runs. Only a flush removes the log of those writes.
+func TestOwnWritesDoNotFillTheDisk(t *testing.T) {
+	f := newDiskFillerWith(t, map[string]int64{"clock.bound": int64(200 * time.Millisecond)}, smallDisk)
+	node := f.w.Cluster.Nodes()[0]
+	f.w.Sleep(5 * time.Second)
+	node.Server().Engine().Reclaim()
+	f.w.Sleep(time.Second)
+	// The node fills the rest of this disk by itself.
+	node.Disk().Full(node.Disk().Used() + smallDisk/16)
+	f.w.Sim.RunUntil(f.w.Sim.Now().Add(10 * time.Minute))
+	if len(node.Deaths()) > 0 {
+		t.Errorf("the node exited at %v: %s", node.DeathTimes()[0], node.Deaths()[0])
+	}
+}
