@@ -71,6 +71,7 @@ var identityRules = fieldrule.Table[Replica]{
 	fieldrule.Free[Replica]("queued ackedEarly quiesced election held holding dropStaleAt", "they decide only when work is done"),
 	fieldrule.Free[Replica]("newcomers lagged load sample", "they are hints and statistics, and any value is safe"),
 	fieldrule.Free[Replica]("availability", "it decides only when requests are refused"),
+	fieldrule.Free[Replica]("recovering", "only observers read it"),
 	fieldrule.Free[Replica]("interceptor", "it belongs to the simulator"),
 }
 
@@ -153,7 +154,7 @@ var leaseRules = append(fieldrule.While("within one lease", func(a, b *Replica) 
 	fieldrule.Monotonic("state.Lease.Sequence", func(r *Replica) int64 { return r.state.Lease.Sequence }),
 	fieldrule.Monotonic("lease.revoked", func(r *Replica) int64 { return r.lease.revoked }),
 	fieldrule.Always("lease.revoked", "is at most the applied lease", func(r *Replica) bool { return r.lease.revoked <= r.state.Lease.Sequence }),
-	fieldrule.Free[Replica]("lease.request lease.step lease.barred lease.unheard lease.followed", "they decide only when a lease is requested"),
+	fieldrule.Free[Replica]("lease.request lease.step lease.barred lease.unheard lease.followed lease.offered", "they decide only when a lease is requested"),
 )
 
 var servingRules = fieldrule.Table[Replica]{
@@ -209,7 +210,7 @@ var splitRules = fieldrule.Table[Replica]{
 	fieldrule.Free[Replica]("rangeID self rn log hard role term leader appends truncations incoming state.AppliedIndex state.AppliedTerm "+
 		"state.LeaseAppliedIndex proposals", "the right side is a new Raft group"),
 	fieldrule.Free[Replica]("state.Stats requests counters", "they are divided by key"),
-	fieldrule.Free[Replica](transientFields+" lease.request lease.step lease.barred lease.unheard lease.followed", "they limit nothing that is served"),
+	fieldrule.Free[Replica](transientFields+" lease.request lease.step lease.barred lease.unheard lease.followed lease.offered", "they limit nothing that is served"),
 }
 
 // inheritedTime returns the rule that the right side of a split has an applied timestamp of the left
@@ -222,7 +223,7 @@ func inheritedTime(field string, get func(*Replica) hlc.Timestamp) fieldrule.Rul
 
 // transientFields are those that neither a split nor a merge has to pass on.
 const transientFields = "cfg engine checked election queued ackedEarly quiesced ticks lastUse gone removed newcomers lagged interceptor held holding " +
-	"availability sample dropStaleAt load closing.evaluating closing.early closing.listed closing.followers closing.asked"
+	"availability recovering sample dropStaleAt load closing.evaluating closing.early closing.listed closing.followers closing.asked"
 
 // mergeRules relate the right side of a merge to the left side that has absorbed it, by a command or
 // by a snapshot.

@@ -19,9 +19,8 @@ const (
 	catchUpPause = 10 * time.Millisecond
 )
 
-// transferable says why the lease should not go to a replica, if so: it would not
-// be able to serve soon. It has to have all entries up to index; at a busy range no
-// follower is ever level with the leader.
+// transferable returns an error if a replica could not serve soon after it got the lease. It must be
+// live and have the log up to index, since no follower of a busy range is ever level with the leader.
 func (r *Replica) transferable(to kv.ReplicaDescriptor, index uint64) (lags bool, why error) {
 	if !to.Type.VotesIn(1) {
 		r.cfg.Env.Probe(rules.TransferToNonVoterRefused)
@@ -37,6 +36,8 @@ func (r *Replica) transferable(to kv.ReplicaDescriptor, index uint64) (lags bool
 	case p.State != tracker.StateReplicate || p.Match < index:
 		r.cfg.Env.Probe(rules.TransferTargetLags)
 		return true, fmt.Errorf("%s lags: %s at %d, committed was %d", to, p.State, p.Match, index)
+	case !r.cfg.Host.Live(to.NodeID): // in an idle range, the progress outlasts the node
+		return false, fmt.Errorf("the node of %s is not live", to)
 	}
 	return false, nil
 }

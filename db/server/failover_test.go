@@ -143,6 +143,40 @@ func TestLeaseholderWithoutQuorum(t *testing.T) {
 	}
 }
 
+// The leader hears the leaseholder, which reaches too few of the five voters to be elected.
+func TestLeaseholderThatCannotBeElected(t *testing.T) {
+	w := newFailoverWorld(t)
+	added := w.sendAt(1, &kv.AdminChangeReplicasRequest{Key: dialogueKey("a"), Changes: []kv.ReplicaChange{
+		{NodeID: 4, StoreID: 4, To: kv.RoleVoter}, {NodeID: 5, StoreID: 5, To: kv.RoleVoter},
+	}})
+	w.until(time.Minute, "the voters are not added", added.Ready)
+	w.writeWithin(time.Second, 3, "a")
+	w.run(100 * time.Millisecond)
+	others := []string{"n1", "n2", "n4", "n5"} // each reaches only n3
+	w.net.Cut(others, others, network.Drop)
+	holder := w.node(1).server.Replica(2)
+	leader, _ := holder.Desc().Replica(3)
+	w.node(1).proc.Go("transfer", func(env.Task) { holder.TransferLeadership(leader) })
+	w.writeWithin(failoverLimit+4*time.Second, 3, "a") // one election fails first
+	w.wantProbes(rules.EpochResigned)
+}
+
+func TestLeaseholderThatWinsItsElectionsKeepsItsEpoch(t *testing.T) {
+	w := newFailoverWorld(t)
+	holder, other := w.node(1).server.Replica(2), w.node(2).server.Replica(2)
+	epoch, _ := w.node(1).server.liveness.Self()
+	for range 3 {
+		w.writeWithin(time.Second, 1, "a")
+		w.run(100 * time.Millisecond) // the followers catch up
+		w.node(2).proc.Go("campaign", func(env.Task) { other.TakeOver() })
+		w.until(time.Second, "n2 is not elected", other.IsLeader)
+		w.until(2*time.Second, "leadership does not return", holder.IsLeader)
+	}
+	if now, _ := w.node(1).server.liveness.Self(); now != epoch {
+		t.Errorf("the epoch of n1 went from %d to %d", epoch, now)
+	}
+}
+
 func TestResignedEpochEndsAboveClockBound(t *testing.T) {
 	w := newFailoverWorld(t)
 	w.afterHeartbeat(1)
