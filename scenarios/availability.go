@@ -78,6 +78,7 @@ func (x *run) availabilityModel(r *Result) (*availability.Model, []*availability
 	m.End = x.Healed
 	model := &availability.Model{
 		Topology: x.Topology, Healed: x.Healed, Limit: x.Liveness, Resume: timers.resume(), Brief: timers.request, RoundTrip: timers.roundTrip,
+		Suspect:      time.Duration(x.inForce(server.Knobs(), "store.suspect.for", 0)),
 		SystemPlaced: slices.ContainsFunc(x.Scenario.Topology.Placements, func(p Placement) bool { return p.Ranges[0] == 1 }),
 	}
 	disruptions := nemesis.Disruptions(r.Faults, m)

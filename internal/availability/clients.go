@@ -102,6 +102,26 @@ func (m *Model) IsStranded(op *history.Op) bool {
 		return false
 	}
 	return slices.ContainsFunc(m.during(Period{time.Duration(op.Call), time.Duration(op.Return) + 1}), func(x *instant) bool {
-		return !x.health.AllConnected() && x.isHealthy(op.Gateway) && x.health.Connected(op.Client, op.Gateway) && x.excuseOfAnyRange(op.Gateway) != ""
+		if x.health.AllConnected() || !x.health.Connected(op.Client, op.Gateway) {
+			return false
+		}
+		if x.isHealthy(op.Gateway) {
+			return x.excuseOfAnyRange(op.Gateway) != ""
+		}
+		// A gateway with a slow processor or a bad disk responds too.
+		return x.isRunning(op.Gateway) && x.isCutOff(op.Gateway)
 	})
+}
+
+// isRunning reports whether no fault has ended or paused a node's process.
+func (x *instant) isRunning(node string) bool {
+	return !slices.ContainsFunc(x.model.Faults, func(f Fault) bool {
+		stops := f.Impact == nemesis.Exiting || f.Kind == nemesis.PowerLoss || f.Kind == nemesis.Pause
+		return stops && f.From < x.To && x.From < f.To && slices.Contains(f.Nodes, node)
+	})
+}
+
+// isCutOff reports whether some range in use has a majority that a node cannot reach.
+func (x *instant) isCutOff(node string) bool {
+	return slices.ContainsFunc(x.model.Ranges, func(r *Range) bool { return !r.Idle && x.lacksMajority(r, node, x.isHealthy) == unreachable })
 }

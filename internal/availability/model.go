@@ -83,6 +83,8 @@ type Model struct {
 	Recovered time.Duration
 	// Limit bounds a wait that is near no fault.
 	Limit time.Duration
+	// Suspect is how long after its failure a store receives no replicas.
+	Suspect time.Duration
 	// Resume bounds a wait that follows a time in which service was not due.
 	Resume time.Duration
 	// Brief is the length of a wait that is no sign of an outage.

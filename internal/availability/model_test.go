@@ -55,15 +55,6 @@ func newModel(t *testing.T, plan string, ranges ...string) *Model {
 	return m
 }
 
-// shrinkSystem returns a change that leaves the system range with the voters n1 and n2 from a time on.
-func shrinkSystem(at time.Duration) func(*Model) {
-	return func(m *Model) {
-		r := m.Ranges[0]
-		r.Voters[0].To = at
-		r.Voters = append(r.Voters, Voters{Period: Period{at, Forever}, Nodes: []string{"n1", "n2"}})
-	}
-}
-
 func TestRule(t *testing.T) {
 	const three, five, spread = "n1 n2 n3", "n1 n2 n3 n4 n5", "n1 n3 n5"
 	for _, c := range []struct {
@@ -88,8 +79,6 @@ func TestRule(t *testing.T) {
 		{"system moved by a fault", "scatter r1;crash n1,n3", three, five, nil, systemLost},
 		{"table has just grown", "crash n1,n3", three, five, func(m *Model) { m.Ranges[1].Voters[0].From = 45 * second }, systemLost},
 		{"table grew long ago", "crash n1,n3", three, five, func(m *Model) { m.Ranges[1].Voters[0].From = 25 * second }, ""},
-		{"system is being repaired", "crash n1", three, "n4 n5 n6", shrinkSystem(45 * second), systemLost},
-		{"system was not repaired", "crash n1", three, "n4 n5 n6", shrinkSystem(25 * second), ""},
 		{"voters cut off from the system", "partition halves n4|n1,n2,n3", "n4", three, nil, systemLost},
 		{"starting voter", "crash n1", "n6", three, func(m *Model) { m.Ranges[1].Voters[0].Absent = []string{"n2"} }, noMajority},
 		{"no forwarding", "partition partial n6,n1", three, three, func(m *Model) { m.Direct = true }, indirect},
@@ -104,6 +93,36 @@ func TestRule(t *testing.T) {
 		}
 		if got := m.Excuse(m.Ranges[1], "n6", 60*second); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+func TestSystemRangeUnderRepair(t *testing.T) {
+	const spread, regionDown = "n1 n3 n5", ";at T+100s crash region:g0"
+	for _, c := range []struct{ name, plan, before, after, want string }{
+		{"a voter is missing", "at T+90s crash n3 for 7s;at T+100s crash n1", spread, "n1 n5", systemLost},
+		{"there was time to replace it", "at T+30s crash n3 for 7s;at T+100s crash n1", spread, "n1 n5", ""},
+		{"two voters share a region", "at T+90s crash n3 for 7s" + regionDown, spread, "n1 n2 n5", systemLost},
+		{"the other region is still suspect", "at T+60s crash n3 for 7s" + regionDown, spread, "n1 n2 n5", systemLost},
+		{"there was time to move back", "at T+30s crash n3 for 7s" + regionDown, spread, "n1 n2 n5", ""},
+		{"the removed voter had not failed", "at T+90s crash n5 for 7s" + regionDown, spread, "n1 n2 n5", ""},
+		{"it was badly placed before", "at T+90s crash n3 for 7s" + regionDown, "n1 n2 n3", "n1 n2 n5", ""},
+	} {
+		m := newModel(t, c.plan, c.before, "n1 n4 n6")
+		m.Suspect = 30 * second
+		system, removed := m.Ranges[0], m.Faults[0].From+5*second
+		system.Voters[0].To = removed
+		system.Voters = append(system.Voters, Voters{Period: Period{removed, Forever}, Nodes: strings.Fields(c.after)})
+		if got := m.Excuse(m.Ranges[1], "n6", 110*second); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+
+		// The same holds for a range that was split off after the removal, although the left side is repaired.
+		right := &Range{Name: "r3", System: true, Voters: system.Voters[1:]}
+		system.Voters = []Voters{system.Voters[0], {Period: Period{removed, Forever}, Nodes: []string{"n4", "n5", "n6"}}}
+		m.Ranges, m.instants = append(m.Ranges, right), nil
+		if got := m.Excuse(m.Ranges[1], "n6", 110*second); got != c.want {
+			t.Errorf("%s, after a split: got %q, want %q", c.name, got, c.want)
 		}
 	}
 }
@@ -239,6 +258,9 @@ func TestStrandedClient(t *testing.T) {
 	for fault, want := range map[string]bool{
 		"partition halves n1|n2,n3": true, "partition partial n1,n2": false,
 		"partition isolate n1": false, "pause n1": false, // the client must notice these, and leave
+		"partition halves n1|n2,n3;at T+50s slow-cpu n1 factor=200": true,
+		"partition partial n1,n2;at T+50s slow-cpu n1 factor=200":   false,
+		"partition halves n1|n2,n3;at T+50s pause n1 for 60s":       false,
 	} {
 		op := &history.Op{Client: "c1", Gateway: "n1", Call: int64(60 * second), Return: int64(65 * second), Outcome: history.Fail}
 		if got := newModel(t, "at T+50s "+fault, "n1 n2 n3").IsStranded(op); got != want {

@@ -132,11 +132,11 @@ func (x *instant) reachesSystem(node string) bool {
 	if known {
 		return reaches
 	}
-	isLost := func(r *Range) bool {
+	lostRanges := slices.DeleteFunc(slices.Clone(x.system), func(r *Range) bool {
 		why := x.lacksMajority(r, node, x.isHealthy)
-		return why != "" && why != unknownRange
-	}
-	reaches = x.isHealthy(node) && (!slices.ContainsFunc(x.system, isLost) || x.someTableMustSurvive(node))
+		return why == "" || why == unknownRange
+	})
+	reaches = x.isHealthy(node) && (len(lostRanges) == 0 || x.mustSurvive(lostRanges, node))
 	if x.hasSystem == nil {
 		x.hasSystem = map[string]bool{}
 	}
@@ -144,20 +144,19 @@ func (x *instant) reachesSystem(node string) bool {
 	return reaches
 }
 
-// someTableMustSurvive reports whether the voters of some range were placed to survive any failure as
-// large as the one that a node sees. A range that keeps its majority by luck does not count. A voter
-// that a system range has lost since its placement settled is a part of the failure.
-func (x *instant) someTableMustSurvive(node string) bool {
-	settled, ok := x.model.settledBefore(x.From)
-	if !ok || x.model.SystemPlaced || !x.neighborsAreConnected(node) {
+// mustSurvive reports whether system ranges must survive the failure that a node sees, because some table
+// was placed to survive any failure as large. A table that keeps its majority by luck does not count.
+func (x *instant) mustSurvive(system []*Range, node string) bool {
+	settled := x.model.calmBefore(x.From, x.model.Limit)
+	if x.model.SystemPlaced || x.model.replicasMovedBy(x.From) || !x.neighborsAreConnected(node) {
 		return false
 	}
 	lost := slices.DeleteFunc(slices.Clone(x.nodes), func(p nemesis.Place) bool {
 		return x.isHealthy(p.Name) && x.health.Connected(node, p.Name) && !x.lacksSystemReplica(p.Name)
 	})
-	// The repair after an earlier fault may remove a dead voter before it adds the new one.
-	missing := max(0, x.fewestSystemVoters(settled)-x.fewestSystemVoters(x.From))
-	lost = append(lost, make([]nemesis.Place, missing)...)
+	if slices.ContainsFunc(system, func(r *Range) bool { return x.isWeakenedByRepair(r, lost) }) {
+		return false
+	}
 	return slices.ContainsFunc(x.model.Ranges, func(r *Range) bool {
 		if r.System || x.lacksMajority(r, node, x.isHealthy) != "" {
 			return false
@@ -166,16 +165,39 @@ func (x *instant) someTableMustSurvive(node string) bool {
 	})
 }
 
-// fewestSystemVoters returns the size of the smallest configuration of a system range at a time, or 0 if none is known.
-func (x *instant) fewestSystemVoters(at time.Duration) (fewest int) {
-	for _, r := range x.system {
-		for _, v := range r.Voters {
-			if v.contains(at) {
-				fewest = min(len(v.Nodes), cmp.Or(fewest, len(v.Nodes)))
+// isWeakenedByRepair reports whether a range was placed to survive the loss of such nodes, until it removed
+// a voter after a fault of that voter. A repair may leave fewer voters for a moment, or two in one zone for
+// as long as the other zone's stores are suspect.
+func (x *instant) isWeakenedByRepair(r *Range, lost []nemesis.Place) bool {
+	repaired := x.model.calmBefore(x.From, x.model.Limit+x.model.Suspect)
+	isRemoved := func(node string) bool {
+		return slices.ContainsFunc(r.Voters, func(v Voters) bool { return v.contains(x.From) && !slices.Contains(v.Nodes, node) })
+	}
+	for _, old := range x.withAncestors(r) {
+		if old.To > x.From || !x.survivesAnySuch(old.Nodes, lost) {
+			continue
+		}
+		for _, f := range x.model.Faults {
+			hitVoter := func(node string) bool { return slices.Contains(f.Nodes, node) && isRemoved(node) }
+			if repaired <= f.From && f.From < old.To && slices.ContainsFunc(old.Nodes, hitVoter) {
+				return true
 			}
 		}
 	}
-	return fewest
+	return false
+}
+
+// withAncestors returns the configurations of a system range, and the earlier ones of the ranges from
+// which it may have been split.
+func (x *instant) withAncestors(r *Range) (all []Voters) {
+	for _, other := range x.system {
+		for _, v := range other.Voters {
+			if other == r || v.From < r.Voters[0].From {
+				all = append(all, v)
+			}
+		}
+	}
+	return all
 }
 
 func (x *instant) lacksSystemReplica(node string) bool {
@@ -211,26 +233,28 @@ func (x *instant) survivesAnySuch(voters []string, lost []nemesis.Place) bool {
 	return false
 }
 
-// settledBefore returns the latest time whose placement of tables the system ranges must have
-// followed by t: the start of the run, or one that was followed by Limit without faults. It reports
-// false if a fault has moved or destroyed replicas since.
-func (m *Model) settledBefore(t time.Duration) (settled time.Duration, ok bool) {
-	ok = true
+// calmBefore returns the start of the latest period without faults that has the given length and ends by t
+// with a fault. It returns 0 if there is none.
+func (m *Model) calmBefore(t, length time.Duration) (start time.Duration) {
 	var calmFrom time.Duration
 	for _, f := range m.Faults {
 		if f.From > t {
 			break
 		}
-		if f.From-calmFrom >= m.Limit {
-			settled = f.From - m.Limit
+		if f.From-calmFrom >= length {
+			start = f.From - length
 		}
 		calmFrom = max(calmFrom, f.To)
-		moves := []nemesis.Kind{nemesis.MoveReplica, nemesis.ScatterRange, nemesis.Configure, nemesis.Decommission, nemesis.AddNode}
-		if f.Kind.LosesData() || slices.Contains(moves, f.Kind) {
-			ok = false
-		}
 	}
-	return settled, ok
+	return start
+}
+
+// replicasMovedBy reports whether a fault has moved or destroyed replicas by the time t.
+func (m *Model) replicasMovedBy(t time.Duration) bool {
+	moves := []nemesis.Kind{nemesis.MoveReplica, nemesis.ScatterRange, nemesis.Configure, nemesis.Decommission, nemesis.AddNode}
+	return slices.ContainsFunc(m.Faults, func(f Fault) bool {
+		return f.From <= t && (f.Kind.LosesData() || slices.Contains(moves, f.Kind))
+	})
 }
 
 // ClientExcuses applies the rule to whole operations of clients, until the time end. These can meet

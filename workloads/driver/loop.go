@@ -50,7 +50,8 @@ func (b *Base) Wait(t env.Task, c *Client, d time.Duration) bool {
 	return !c.Done()
 }
 
-// ServeSlots has slot after slot served, until one is not.
+// ServeSlots calls serve for each slot, until it fails. Each slot restarts the client's time limit, which
+// would otherwise depend on their number. The caller judges the time of the slowest.
 func (b *Base) ServeSlots(c *Client, serve func(slot int) error) Final {
 	f := Final{Slots: b.Slots}
 	for slot := range b.Slots {
@@ -60,6 +61,7 @@ func (b *Base) ServeSlots(c *Client, serve func(slot int) error) Final {
 			break
 		}
 		f.Served++
+		c.ReportProgress()
 		if took := time.Duration(c.Now() - begin); took > f.Longest {
 			f.Longest, f.Slowest = took, SlotPrefix(slot)
 		}
