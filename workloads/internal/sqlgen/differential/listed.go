@@ -12,6 +12,7 @@ import (
 	"sync" //determinism:ok it only delays the parsing of a constant
 
 	"github.com/BurntSushi/toml"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"simulacrum/internal/excuse"
@@ -32,6 +33,7 @@ type entry struct {
 	Part            string
 	Ignore          *pattern
 	SameCount       bool `toml:"same-count"`
+	FewerRows       bool `toml:"fewer-rows"`
 	SameCharacters  bool `toml:"same-characters"`
 	AnyCase         bool `toml:"any-case"`
 	AnyRows         bool `toml:"any-rows"`
@@ -112,6 +114,9 @@ func (e *entry) matches(d *Difference) bool {
 	if e.Part != "" && e.Part != d.Part || e.Tested && !d.Deviates || e.SameCount && !sameCount {
 		return false
 	}
+	if e.FewerRows && !hasFewerRows(d.Got, d.Want) {
+		return false
+	}
 	if e.Misordered != "" && !d.comparesMisordered(e.Misordered) {
 		return false
 	}
@@ -137,6 +142,14 @@ func (e *entry) matches(d *Difference) bool {
 		return e.AnyCase && sameOrder(d.Statement, lowerCase(d.Got), lowerCase(d.Want))
 	}
 	return d.Part == "rows" && slices.Equal(e.normalize(d.Got), e.normalize(d.Want))
+}
+
+// hasFewerRows reports whether the tag of got counts fewer rows than that of want, and want has each row of got.
+func hasFewerRows(got, want *wire.Response) bool {
+	wanted := sortedLines(want)
+	isExtra := func(line string) bool { return !slices.Contains(wanted, line) }
+	count := func(r *wire.Response) int64 { return pgconn.NewCommandTag(r.Tag).RowsAffected() }
+	return count(got) < count(want) && !slices.ContainsFunc(sortedLines(got), isExtra)
 }
 
 // normalize returns the lines of a response without what the entry allows to differ.

@@ -108,11 +108,17 @@ func TestListedNamesAndStoredRows(t *testing.T) {
 	for _, script := range [][]string{
 		{`CREATE TABLE a (k int4, CONSTRAINT "primary" PRIMARY KEY (k))`, `CREATE TABLE b (k int4, CONSTRAINT "primary" PRIMARY KEY (k))`},
 		{`CREATE DATABASE "?"`, `CREATE TABLE "?".u (k int4)`},
-		{"CREATE TABLE u (a int4, b int4)", "INSERT INTO u VALUES (1, 2)", "ALTER TABLE u DROP COLUMN a",
-			"CREATE TRIGGER same BEFORE UPDATE ON u FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()", "UPDATE u SET b = 2"},
 	} {
 		wantMismatches(t, ref, recordScript(t, script...), 0)
 	}
+
+	e := recordScript(t, "CREATE TABLE u (a int4, b int4)", "INSERT INTO u VALUES (1, 2), (1, 3)", "ALTER TABLE u DROP COLUMN a",
+		"CREATE TRIGGER same BEFORE UPDATE ON u FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()", "UPDATE u SET b = 2 RETURNING b")
+	wantMismatches(t, ref, e, 0)
+	// The suppressed row is no reason for a wrong value in the other.
+	update := slices.IndexFunc(e.Steps, func(s differential.Step) bool { return s.Got.Tag == "UPDATE 1" })
+	e.Steps[update].Got.Rows[0][0] = []byte("3")
+	wantMismatches(t, ref, e, 1)
 }
 
 func TestUnusedIndexExpressionNeedsNoPrivilege(t *testing.T) {
