@@ -42,6 +42,8 @@ func measureProxy(binary string) error {
 		return err
 	}
 	defer pg.Stop()
+	// PostgreSQL copies no database with a session, and pg keeps one in the database postgres.
+	url = strings.TrimSuffix(url, "postgres") + "template1"
 	if _, err := output(exec.Command("pgbench", "-i", url)); err != nil {
 		return err
 	}
