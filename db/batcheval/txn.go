@@ -93,10 +93,7 @@ func (ev *evaluation) endTxn(q *kv.EndTxnRequest) (kv.Response, error) {
 	if rec != nil {
 		txn.WriteTS = txn.WriteTS.Forward(rec.WriteTS)
 	}
-	if e := ev.mayCommit(q); e != nil {
-		return nil, e
-	}
-	if e := ev.checkStagedTimestamp(q, rec); e != nil {
+	if e := ev.mayCommit(q, rec); e != nil {
 		return nil, e
 	}
 	if len(q.InFlight) > 0 {
@@ -179,9 +176,9 @@ func (ev *evaluation) mayEnd(q *kv.EndTxnRequest, rec *kv.Txn) *kv.Error {
 	return nil
 }
 
-// mayCommit applies the pushes of the transaction, and checks its deadline. A serializable
-// transaction must also have read at its commit timestamp.
-func (ev *evaluation) mayCommit(q *kv.EndTxnRequest) *kv.Error {
+// mayCommit applies the pushes of the transaction, and checks its deadline and its staged timestamp. A
+// serializable transaction must also have read at its commit timestamp.
+func (ev *evaluation) mayCommit(q *kv.EndTxnRequest, rec *kv.Txn) *kv.Error {
 	txn := ev.Txn
 	txn.WriteTS = txn.WriteTS.Forward(ev.ec.Reads().MinCommit(q.Key, txn.ID))
 	switch {
@@ -190,7 +187,7 @@ func (ev *evaluation) mayCommit(q *kv.EndTxnRequest) *kv.Error {
 	case !q.Deadline.IsEmpty() && q.Deadline.LessEq(txn.WriteTS):
 		return kv.RetryError(kv.RetryDeadline, "written at %s, deadline %s", txn.WriteTS, q.Deadline)
 	}
-	return nil
+	return ev.checkStagedTimestamp(q, rec)
 }
 
 // resolvedAtEnd is how many locks are resolved in the command that ends their transaction. A command has a limited size, and
@@ -307,16 +304,13 @@ func (ev *evaluation) endOnePhase(q *kv.EndTxnRequest) (kv.Response, error) {
 	if rec != nil {
 		txn.WriteTS = txn.WriteTS.Forward(rec.WriteTS)
 	}
-	if e := ev.mayCommit(q); e != nil {
+	if e := ev.mayCommit(q, rec); e != nil {
 		return nil, e
 	}
 	if txn.WriteTS != ev.Timestamp {
 		// A weak transaction may commit at the higher timestamp, but must write its versions there.
 		ev.twoPhases = true
 		return nil, kv.RetryError(kv.RetrySerializable, "written at %s, pushed to %s", ev.Timestamp, txn.WriteTS)
-	}
-	if e := ev.checkStagedTimestamp(q, rec); e != nil {
-		return nil, e
 	}
 	txn.Status = kv.Committed
 	for _, s := range q.LockSpans {
