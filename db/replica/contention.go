@@ -9,7 +9,7 @@ import (
 )
 
 // WaitsForTxn reports whether requests for a span wait for a transaction: for its lock, for its merge of
-// the range, or for the recovery of its staged commit. It lets an observer distinguish contention from an outage.
+// the range, or for the recovery of its staged commit. That is contention, and no outage.
 func (r *Replica) WaitsForTxn(span keys.Span) bool {
 	isAnchoredInSpan := func(staged *kv.Txn) bool { return span.ContainsKey(staged.Key) }
 	return r.frozen != nil || r.Requests().HasLockWaiter(span) || slices.ContainsFunc(r.recovering, isAnchoredInSpan)

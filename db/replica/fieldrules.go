@@ -71,7 +71,7 @@ var identityRules = fieldrule.Table[Replica]{
 	fieldrule.Free[Replica]("queued ackedEarly quiesced election held holding dropStaleAt", "they decide only when work is done"),
 	fieldrule.Free[Replica]("newcomers lagged load sample", "they are hints and statistics, and any value is safe"),
 	fieldrule.Free[Replica]("availability", "it decides only when requests are refused"),
-	fieldrule.Free[Replica]("recovering", "only observers read it"),
+	fieldrule.Free[Replica]("recovering", "it decides only whether the range is idle"),
 	fieldrule.Free[Replica]("interceptor", "it belongs to the simulator"),
 }
 

@@ -28,3 +28,19 @@ func TestRollbackOfStagingWaitsForTxn(t *testing.T) {
 	r.until(time.Second, done.Ready)
 	r.want("it waits after its answer", waits(txn.Key), false)
 }
+
+func TestRangeWithLockWaiterKeepsItsLease(t *testing.T) {
+	r := newRules(t, 3, nil)
+	holder := r.begin(r.now())
+	r.ok(holder, write(1, "k", "v"))
+	r.ok(holder, &kv.HeartbeatTxnRequest{Key: holder.Key, Now: r.later(time.Hour)}) // so that it does not expire
+	var done env.Promise[*kv.BatchResponse]
+	r.at.proc.Go("client", func(t env.Task) {
+		done.Resolve(r.at.sendHere(t, &kv.BatchRequest{Requests: []kv.Request{&kv.GetRequest{Key: key("k")}}}), nil)
+	})
+	leaseholder := r.at.store.Replica(1)
+	end := r.at.proc.Mono() + 20*time.Second
+	r.until(time.Minute, func() bool { return !leaseholder.HoldsLease() || r.at.proc.Mono() > end })
+	r.want("the read waits", done.Ready(), false)
+	r.want("the lease is valid", leaseholder.HoldsLease(), true)
+}
