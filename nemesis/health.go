@@ -116,6 +116,18 @@ type Disruption struct {
 	Momentary bool
 	// SlowsOneNode is set if it only slows the disk or all links of a single node.
 	SlowsOneNode bool
+	// Delay is the most that it adds to the time of a message.
+	Delay time.Duration
+}
+
+// StopsProcesses reports whether the fault ends or pauses the processes of its nodes.
+func (d *Disruption) StopsProcesses() bool {
+	return d.Impact == Exiting || d.Kind == PowerLoss || d.Kind == Pause
+}
+
+// Disables reports whether the fault takes nodes or links out of service.
+func (d *Disruption) Disables() bool {
+	return d.Impact == Exiting || d.Impact == Silent || d.Kind == DrainNode
 }
 
 // Disruptions returns each occurrence of a fault that can delay the nodes, in order of time.
@@ -137,7 +149,7 @@ func Disruptions(reports []Report, m Model) (all []Disruption) {
 			all = append(all, Disruption{
 				Kind: f.Kind, Name: f.shortName(), Extent: f.extent(nodes), Nodes: nodes, From: each.Start, To: max(each.Start, each.End),
 				Impact: m.impact(x, nodes), Effective: each.Count > 0, Momentary: f.Kind.isMomentary(),
-				SlowsOneNode: slows && len(nodes) == 1 && len(f.Who) == 1,
+				SlowsOneNode: slows && len(nodes) == 1 && len(f.Who) == 1, Delay: f.Link.Delay + f.Link.Jitter,
 			})
 		}
 	}

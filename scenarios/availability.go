@@ -33,6 +33,7 @@ func (x *run) availabilityVerdicts(r *Result) []checker.Verdict {
 	excuses := x.clientExcuses(r, model)
 	bound := x.keyBound(model)
 	x.excuseHolds(&excuses, bound)
+	model.ExcuseDelayedHolders(&excuses, r.History.Ops, bound)
 	unserved := checker.Unserved(checker.DemandOf(x.waits(r.History), excuses.Away), excuses, int64(bound))
 	return []checker.Verdict{x.outages.AddLate(unserved), recovery}
 }
@@ -159,8 +160,7 @@ func (x *run) clientExcuses(r *Result, model *availability.Model) checker.Excuse
 // recoveries returns the faults that disabled nodes or links, for the report.
 func (x *run) recoveries() (all []checker.Recovered) {
 	for _, f := range x.outages.Failovers {
-		disables := f.Impact == nemesis.Exiting || f.Impact == nemesis.Silent || f.Kind == nemesis.DrainNode
-		if !f.Effective || !disables {
+		if !f.Effective || !f.Disables() {
 			continue
 		}
 		r := checker.Recovered{Loss: checker.Loss{Name: f.Name, What: f.Extent, At: int64(f.From), Bound: int64(f.Failover)}, Served: int64(f.Longest.Length())}

@@ -116,8 +116,7 @@ func (m *Model) IsStranded(op *history.Op) bool {
 // isRunning reports whether no fault has ended or paused a node's process.
 func (x *instant) isRunning(node string) bool {
 	return !slices.ContainsFunc(x.model.Faults, func(f Fault) bool {
-		stops := f.Impact == nemesis.Exiting || f.Kind == nemesis.PowerLoss || f.Kind == nemesis.Pause
-		return stops && f.From < x.To && x.From < f.To && slices.Contains(f.Nodes, node)
+		return f.StopsProcesses() && f.From < x.To && x.From < f.To && slices.Contains(f.Nodes, node)
 	})
 }
 

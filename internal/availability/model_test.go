@@ -106,6 +106,7 @@ func TestSystemRangeUnderRepair(t *testing.T) {
 		{"the other region is still suspect", "at T+60s crash n3 for 7s" + regionDown, spread, "n1 n2 n5", systemLost},
 		{"there was time to move back", "at T+30s crash n3 for 7s" + regionDown, spread, "n1 n2 n5", ""},
 		{"the removed voter had not failed", "at T+90s crash n5 for 7s" + regionDown, spread, "n1 n2 n5", ""},
+		{"its fault was harmless", "at T+90s clock-offset n3 for 7s by=10ms" + regionDown, spread, "n1 n2 n5", ""},
 		{"it was badly placed before", "at T+90s crash n3 for 7s" + regionDown, "n1 n2 n3", "n1 n2 n5", ""},
 	} {
 		m := newModel(t, c.plan, c.before, "n1 n4 n6")

@@ -166,7 +166,7 @@ func (x *instant) mustSurvive(system []*Range, node string) bool {
 }
 
 // isWeakenedByRepair reports whether a range was placed to survive the loss of such nodes, until it removed
-// a voter after a fault of that voter. A repair may leave fewer voters for a moment, or two in one zone for
+// a voter that a fault had disabled. A repair may leave fewer voters for a moment, or two in one zone for
 // as long as the other zone's stores are suspect.
 func (x *instant) isWeakenedByRepair(r *Range, lost []nemesis.Place) bool {
 	repaired := x.model.calmBefore(x.From, x.model.Limit+x.model.Suspect)
@@ -179,7 +179,7 @@ func (x *instant) isWeakenedByRepair(r *Range, lost []nemesis.Place) bool {
 		}
 		for _, f := range x.model.Faults {
 			hitVoter := func(node string) bool { return slices.Contains(f.Nodes, node) && isRemoved(node) }
-			if repaired <= f.From && f.From < old.To && slices.ContainsFunc(old.Nodes, hitVoter) {
+			if f.Disables() && repaired <= f.From && f.From < old.To && slices.ContainsFunc(old.Nodes, hitVoter) {
 				return true
 			}
 		}
