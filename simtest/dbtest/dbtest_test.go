@@ -265,6 +265,8 @@ func TestDrawnTopologiesAndKnobs(t *testing.T) {
 		c.DB(east).Exec("UPDATE counter SET n = 1") // it may meet the fault
 		time.Sleep(15 * time.Second)
 		c.Heal() // the fault may still wait for its statement
+		// The region's only node may have begun to restart just now.
+		time.Sleep(15 * time.Second)
 		expect(t, c.DB(east), "SELECT n FROM counter", 1)
 	})
 }
