@@ -137,7 +137,9 @@ func (c *client) indexAudit(a *attempt) {
 		return
 	}
 	c.begin(a)
-	c.generator().AuditIndex(t, t.Indexes[c.Rand.IntN(len(t.Indexes))], a.queries(6))
+	if len(t.Indexes) > 0 { // another client may have dropped the last one during BEGIN
+		c.generator().AuditIndex(t, t.Indexes[c.Rand.IntN(len(t.Indexes))], a.queries(6))
+	}
 	a.commit()
 }
 
