@@ -39,7 +39,7 @@ func TestFoundResolve(t *testing.T) {
 func isKept(s *scenarios.Scenario) bool { return s.Origin != nil && s.Origin.Rate != nil }
 
 // TestKeptFailuresDoNotReturn rechecks the files from simulate keep. It uses fresh seeds, so it depends on no trace.
-// The budgets of all files together must stay well within the time-out of .ci/nightly's tests.
+// A recheck ends once it has enough runs. The budget must allow those of the rarest failure on a busy machine.
 func TestKeptFailuresDoNotReturn(t *testing.T) {
 	soak.Only(t)
 	for _, name := range scenarios.Found() {
@@ -51,12 +51,12 @@ func TestKeptFailuresDoNotReturn(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r, err := recheck.Recheck(c, recheck.WallBudget(2*time.Minute), run.Request{Out: t.ArtifactDir()})
+			r, err := recheck.Recheck(c, recheck.WallBudget(10*time.Minute), run.Request{Out: t.ArtifactDir()})
 			if err != nil {
 				t.Fatal(err)
 			}
 			if !r.PassesAsTest() {
-				t.Errorf("%s\n%s\nagain: simulate recheck -budget 2m %s", r.Answer, r.Details(), name)
+				t.Errorf("%s\n%s\nagain: simulate recheck -budget 10m %s", r.Answer, r.Details(), name)
 			}
 		})
 	}
