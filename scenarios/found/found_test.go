@@ -39,7 +39,7 @@ func TestFoundResolve(t *testing.T) {
 func isKept(s *scenarios.Scenario) bool { return s.Origin != nil && s.Origin.Rate != nil }
 
 // TestKeptFailuresDoNotReturn rechecks the files from simulate keep. It uses fresh seeds, so it depends on no trace.
-// A recheck ends once it has enough runs. The budget must allow those of the rarest failure on a busy machine.
+// The budget must allow enough runs for the rarest failure on a busy machine. A file that cannot be decided may use it all.
 func TestKeptFailuresDoNotReturn(t *testing.T) {
 	soak.Only(t)
 	for _, name := range scenarios.Found() {
