@@ -6,11 +6,10 @@ import (
 	"simulacrum/checker/history"
 )
 
-// Unserved asks whether within the windows, in which the system has no excuse, a key was
-// asked for in vain for longer than the bound (ns): requests for it that began there followed each other,
-// by whomever, with no more than a quarter of the bound between them, and none was served.
-// A window that is shorter than the bound says nothing, and a request that is not made
-// again after it failed says no more than that it failed. See Demand for what counts as served.
+// Unserved checks that no key is unavailable for longer than the bound (ns) within the windows of x.
+// A key is unavailable while requests for it follow each other within a quarter of the bound and none
+// is served (see Demand). A window that is shorter than the bound is not judged, nor is a key during a
+// hold that may block it.
 func Unserved(d *Demand, x Excuses, bound int64) Verdict {
 	v := Verdict{Check: "unserved", Valid: OK}
 	longest, late := int64(0), 0
@@ -20,9 +19,14 @@ func Unserved(d *Demand, x Excuses, bound int64) Verdict {
 			total += w.To - w.From
 		}
 	}
+	held := d.heldPeriods(x.Holds)
 	for _, key := range d.keys {
 		told := false
-		for _, s := range d.unexcused(key, x.Windows, bound) {
+		ofKey := Excuses{Windows: x.Windows}
+		for _, period := range held[key] {
+			ofKey.Excuse(period)
+		}
+		for _, s := range d.unexcused(key, ofKey.Windows, bound) {
 			stretches++
 			longest = max(longest, s.To-s.From)
 			if s.To-s.From > bound && !told {
@@ -50,6 +54,9 @@ func Unserved(d *Demand, x Excuses, bound int64) Verdict {
 		v.Summary = fmt.Sprintf("in the %d s in which progress was required, no key was requested early enough to wait for %.1f s", total/1e9, seconds)
 	default:
 		v.Summary = fmt.Sprintf("while every range had a quorum, for %d s, no key was unavailable for longer than %.3f s", total/1e9, float64(longest)/1e9)
+	}
+	if late == 0 && len(held) > 0 {
+		v.Summary += fmt.Sprintf("; %s not judged while a slow transaction may have held locks", plural(len(held), "key"))
 	}
 	return v
 }

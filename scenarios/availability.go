@@ -33,7 +33,7 @@ func (x *run) availabilityVerdicts(r *Result) []checker.Verdict {
 	excuses := x.clientExcuses(r, model)
 	bound := x.keyBound(model)
 	x.excuseHolds(&excuses, bound)
-	model.ExcuseDelayedHolders(&excuses, r.History.Ops, bound)
+	excuses.Holds = model.DelayedHolders(r.History.Ops, bound)
 	unserved := checker.Unserved(checker.DemandOf(x.waits(r.History), excuses.Away), excuses, int64(bound))
 	return []checker.Verdict{x.outages.AddLate(unserved), recovery}
 }

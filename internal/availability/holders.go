@@ -1,7 +1,6 @@
 package availability
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -13,10 +12,10 @@ import (
 // leaseholder and a follower, and back.
 const messagesPerRequest = 6
 
-// ExcuseDelayedHolders excuses the time in which a writing transaction ran on links so slow that its own
-// requests needed over half of the bound for a key. It holds its locks until it ends, so no database
-// could serve those keys sooner. Shorter ones stay, or any delay would leave no period to judge.
-func (m *Model) ExcuseDelayedHolders(e *checker.Excuses, ops []history.Op, bound time.Duration) {
+// DelayedHolders returns the writing transactions that ran for over half of the bound for a key on delayed
+// links. Each period ends when the delays can no longer explain it, even if all messages had the longest.
+// Shorter transactions are left out, or any delay would leave no period to judge.
+func (m *Model) DelayedHolders(ops []history.Op, bound time.Duration) (holds []checker.Hold) {
 	for _, f := range m.Faults {
 		if f.Delay == 0 {
 			continue
@@ -30,11 +29,12 @@ func (m *Model) ExcuseDelayedHolders(e *checker.Excuses, ops []history.Op, bound
 			answered := answeredActions(op)
 			needed := time.Duration(len(answered)*messagesPerRequest) * f.Delay
 			if needed > bound/2 && slices.ContainsFunc(answered, func(a history.Action) bool { return a.F.Writes() }) {
-				e.Excuse(checker.Window{From: int64(delayed.From), To: int64(min(delayed.To, delayed.From+needed))})
-				e.Why = cmp.Or(e.Why, "a transaction held its locks on slow links")
+				explained := checker.Window{From: int64(delayed.From), To: int64(min(delayed.To, delayed.From+needed))}
+				holds = append(holds, checker.Hold{Window: explained, Actions: op.Actions})
 			}
 		}
 	}
+	return holds
 }
 
 // answeredActions returns the actions of an operation that certainly got an answer.

@@ -14,7 +14,6 @@ func TestDelayedHolders(t *testing.T) {
 	window := func(from, to time.Duration) checker.Window {
 		return checker.Window{From: int64(from * second), To: int64(to * second)}
 	}
-	whole := []checker.Window{window(0, 100)}
 	writes := func(n int) []history.Action { return slices.Repeat([]history.Action{{F: history.Write}}, n) }
 	for _, c := range []struct {
 		name, plan string
@@ -23,20 +22,22 @@ func TestDelayedHolders(t *testing.T) {
 		actions    []history.Action
 		want       []checker.Window
 	}{
-		{"many requests", slow, window(55, 70), history.OK, writes(12), []checker.Window{window(0, 55), window(70, 100)}},
-		{"longer than its requests need", slow, window(55, 90), history.OK, writes(12), []checker.Window{window(0, 55), window(73, 100)}},
-		{"few requests", slow, window(55, 80), history.OK, writes(3), whole},
-		{"quick nevertheless", slow, window(55, 60), history.OK, writes(12), whole},
-		{"no answers", slow, window(55, 80), history.Fail, writes(12), whole},
-		{"no locks", slow, window(55, 80), history.OK, slices.Repeat([]history.Action{{F: history.Read}}, 12), whole},
-		{"mostly after the fault", slow, window(75, 99), history.OK, writes(12), whole},
-		{"another fault", "at T+50s crash n1 for 30s", window(55, 80), history.OK, writes(12), whole},
+		{"many requests", slow, window(55, 70), history.OK, writes(12), []checker.Window{window(55, 70)}},
+		{"longer than its requests need", slow, window(55, 90), history.OK, writes(12), []checker.Window{window(55, 73)}},
+		{"few requests", slow, window(55, 80), history.OK, writes(3), nil},
+		{"quick nevertheless", slow, window(55, 60), history.OK, writes(12), nil},
+		{"no answers", slow, window(55, 80), history.Fail, writes(12), nil},
+		{"no locks", slow, window(55, 80), history.OK, slices.Repeat([]history.Action{{F: history.Read}}, 12), nil},
+		{"mostly after the fault", slow, window(75, 99), history.OK, writes(12), nil},
+		{"another fault", "at T+50s crash n1 for 30s", window(55, 80), history.OK, writes(12), nil},
 	} {
-		e := checker.Excuses{Windows: whole}
 		op := history.Op{Call: c.ran.From, Return: c.ran.To, Outcome: c.outcome, Actions: c.actions}
-		newModel(t, c.plan, "n1 n2 n3").ExcuseDelayedHolders(&e, []history.Op{op}, 20*second)
-		if !slices.Equal(e.Windows, c.want) {
-			t.Errorf("%s: got %v, want %v", c.name, e.Windows, c.want)
+		var got []checker.Window
+		for _, h := range newModel(t, c.plan, "n1 n2 n3").DelayedHolders([]history.Op{op}, 20*second) {
+			got = append(got, h.Window)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
 		}
 	}
 }
