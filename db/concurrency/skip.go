@@ -113,13 +113,8 @@ func (s *Sequencer) finishedHolder(t env.Task, pusher, holder kv.TxnMeta) *kv.Tx
 		if err == nil && txn.Status.Finalized() {
 			return txn
 		}
-		if err == nil || !isStaging(err) || t.Sleep(pause) != nil {
+		if err == nil || !err.MetStagingTxn() || t.Sleep(pause) != nil {
 			return nil
 		}
 	}
-}
-
-// isStaging reports whether a push has failed at a transaction that is committing in parallel.
-func isStaging(err *kv.Error) bool {
-	return err.Detail != nil && err.Detail.Pushee != nil && err.Detail.Pushee.Status == kv.Staging
 }

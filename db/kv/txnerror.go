@@ -68,7 +68,7 @@ func (r AbortReason) String() string {
 type ErrorDetail struct {
 	Retry  RetryReason // TransactionRetry
 	Abort  AbortReason // TransactionAborted
-	Pushee *Txn        // TransactionPush: who would not yield. IndeterminateCommit: who is staging
+	Pushee *Txn        // TransactionPush: who would not yield. IndeterminateCommit, LockConflict: who is staging
 	Locks  []Lock      // LockConflict
 	Key    keys.Key    // IntentMissing, WriteTooOld, Uncertainty: where, if known. Timeout: of the lock that was waited for
 
@@ -77,6 +77,12 @@ type ErrorDetail struct {
 	// Uncertainty: what was read at, found, and (LocalTS) the clock of the leaseholder
 	// when the transaction first came there, zero if it does not bound what is found.
 	ReadTS, ValueTS, LocalTS hlc.Timestamp
+}
+
+// MetStagingTxn reports whether a push or a lock has failed at a transaction that is committing in
+// parallel. Its client may already know that it has committed.
+func (e *Error) MetStagingTxn() bool {
+	return e.Detail != nil && e.Detail.Pushee != nil && e.Detail.Pushee.Status == Staging
 }
 
 // Retryable reports that a transaction that meets the error may begin anew: with its

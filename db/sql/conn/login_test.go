@@ -7,8 +7,10 @@ import (
 
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/kv"
+	"simulacrum/db/kvclient"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 )
 
@@ -51,4 +53,47 @@ func TestLoginsWaitForNoTransaction(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+// expectLoginRefused checks that a user does not exist for a login at the first node.
+func expectLoginRefused(t *testing.T, w *sqltest.World, user string) {
+	t.Helper()
+	w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
+		c, err := w.Cluster.Nodes()[0].Server().SQL().Open(task, conn.Options{User: user})
+		if err == nil {
+			c.Close(task)
+		}
+		if err == nil || sqlstate.CodeOf(err) != "28000" {
+			t.Errorf("the login of the dropped user %s: error %v, want 28000", user, err)
+		}
+		return nil
+	})
+}
+
+// delayExplicitCommit keeps the next parallel commit staging for a second after it was acknowledged.
+// Only a transaction that writes to several ranges commits in parallel.
+func delayExplicitCommit(t *testing.T, w *sqltest.World) {
+	var held nemesis.Effect
+	w.Cluster.OnProbe(func(node string, p env.Probe) {
+		if p == kvclient.ProbeTxnStaged && held == nil {
+			held = w.Cluster.Intercept(node, env.MessagePrefix+"commit", nemesis.Hold)
+			w.Sim.Schedule(time.Second, "heal", held.Heal)
+		}
+	})
+	t.Cleanup(func() {
+		if held == nil {
+			t.Error("no transaction committed in parallel")
+		}
+	})
+}
+
+func TestLoginSeesAcknowledgedCommit(t *testing.T) {
+	w := sqltest.With(t, 1, noLeases)
+	s := openSession(t, w, 0)
+	s.run("CREATE USER u; CREATE TABLE t (k INT PRIMARY KEY)")
+	s.run("ALTER TABLE t SPLIT AT VALUES (0)")
+	s.run("BEGIN; DROP USER u; INSERT INTO t VALUES (1)")
+	delayExplicitCommit(t, w)
+	s.run("COMMIT")
+	expectLoginRefused(t, w, "u")
 }

@@ -216,7 +216,8 @@ func withDumpDialect(client [][2]string) [][2]string {
 }
 
 // login checks the user and the database, and returns the catalog that it has read. It does not wait for
-// an open transaction that has changed the schema, but reads just below that transaction's timestamp.
+// an open transaction that has changed the schema, but reads below its timestamp. It does wait for a staging
+// one, whose change may have been acknowledged.
 func (c *Conn) login(t env.Task) (cat *schema.Catalog, err error) {
 	check := func(tx *kv.TxnHandle) (err error) {
 		if cat, err = c.s.catalogs.Open(t, tx, &c.vars.Schema, nil); err != nil {
@@ -230,7 +231,10 @@ func (c *Conn) login(t env.Task) (cat *schema.Catalog, err error) {
 		return check(tx)
 	})
 	if e := kv.AsError(err); e != nil && e.Kind == kv.LockConflict {
-		if err = c.checkLoginBefore(t, e.Detail.Locks, check); err != nil { // the user or database may be newer
+		if !e.MetStagingTxn() {
+			err = c.checkLoginBefore(t, e.Detail.Locks, check)
+		}
+		if err != nil { // the user or database may be newer
 			err = c.s.cfg.DB.Txn(t, check)
 		}
 	}
