@@ -21,17 +21,18 @@ import (
 // the data, and for each range one replica that says it holds the lease. What a
 // test asks for goes wrong on the way.
 type fakeCluster struct {
-	s      *sim.Sim
-	p      *sim.Proc
-	router *Router
-	ranges []*fakeRange // by key
-	data   map[string]kv.KeyValue
-	now    int64                  // wall time of the last write
-	mishap map[kv.NodeID][]string // to come, of the next requests to a node
-	fault  func(to kv.NodeID, ba *kv.BatchRequest) string
-	runs   map[uint64]int // how often each batch that writes was executed, by ID
-	log    strings.Builder
-	metas  bool // log requests for meta2 too
+	s         *sim.Sim
+	p         *sim.Proc
+	router    *Router
+	ranges    []*fakeRange // by key
+	data      map[string]kv.KeyValue
+	now       int64                  // wall time of the last write
+	mishap    map[kv.NodeID][]string // to come, of the next requests to a node
+	fault     func(to kv.NodeID, ba *kv.BatchRequest) string
+	runs      map[uint64]int // how often each batch that writes was executed, by ID
+	log       strings.Builder
+	metas     bool          // log requests for meta2 too
+	metaDelay time.Duration // added to each call of a meta range
 }
 
 type fakeRange struct {
@@ -73,7 +74,7 @@ func newFakeCluster(tb testing.TB, seed uint64) *fakeCluster {
 	return f
 }
 
-// writeMeta makes meta2 say what is.
+// writeMeta stores the descriptors of all ranges in meta1 and meta2.
 func (f *fakeCluster) writeMeta() {
 	for k := range f.data {
 		if keys.Key(k).HasPrefix(keys.Meta2) {
@@ -81,8 +82,9 @@ func (f *fakeCluster) writeMeta() {
 		}
 	}
 	for _, r := range f.ranges {
-		k := keys.Meta2Key(r.desc.EndKey)
-		f.data[string(k)] = kv.KeyValue{Key: k, Value: r.desc.Encode(nil), Timestamp: hlc.Timestamp{Wall: 1}}
+		for _, k := range keys.MetaKeys(r.desc.StartKey, r.desc.EndKey) {
+			f.data[string(k)] = kv.KeyValue{Key: k, Value: r.desc.Encode(nil), Timestamp: hlc.Timestamp{Wall: 1}}
+		}
 	}
 }
 
@@ -130,6 +132,11 @@ func (f *fakeCluster) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeou
 	b := ba.Encode(nil)
 	if len(b) != ba.Size() {
 		panic("size")
+	}
+	if meta && f.metaDelay > 0 {
+		delay := min(f.metaDelay, timeout)
+		t.Sleep(delay)
+		timeout -= delay
 	}
 	br, err := f.deliver(t, to, ba, timeout, mishap)
 	if f.metas || !meta {

@@ -10,7 +10,8 @@ import (
 )
 
 // lookup returns the range at the start of the op's span, or at its end if o.below is set. fresh
-// reports whether this call has read it from the meta ranges, and not only from the cache.
+// reports whether this call has read it from the meta ranges, and not only from the cache. A
+// lookup that runs out of time while meta ranges answer continues in the background.
 func (o *op) lookup() (e *entry, fresh bool, err *kv.Error) {
 	for {
 		if e := o.cached(); e != nil {
@@ -20,7 +21,11 @@ func (o *op) lookup() (e *entry, fresh bool, err *kv.Error) {
 			return nil, false, err
 		}
 		o.behind = nil // of an earlier read
+		scans := o.r.metaScans
 		err := o.read()
+		if err != nil && o.expired() != nil && o.r.metaScans > scans {
+			o.r.finishLookup(o.span, o.below)
+		}
 		if err != nil && !err.Refused() && err.Kind != kv.Ambiguous {
 			return nil, false, err
 		}
@@ -41,6 +46,22 @@ func (o *op) lookup() (e *entry, fresh bool, err *kv.Error) {
 			return nil, false, err
 		}
 	}
+}
+
+// finishLookup repeats the lookup of a span in the background, one at a time. Over slow links, a
+// sender with a short deadline, such as the node's heartbeat, would otherwise never fill the cache.
+func (r *Router) finishLookup(span keys.Span, below bool) {
+	if r.finishing {
+		return
+	}
+	r.finishing = true
+	scan := &kv.ScanRequest{Key: span.Key.Clone(), EndKey: span.End().Clone()} // the sender may reuse its keys
+	r.p.Go("range lookup: finish", func(t env.Task) {
+		o := r.newOp(t, &kv.BatchRequest{Requests: []kv.Request{scan}}, r.p.Mono()+r.set.timeout)
+		o.below = below
+		_, _, _ = o.lookup() // after an error, the next sender tries again
+		r.finishing = false
+	})
 }
 
 // cached is the entry that holds, by what is known, the beginning of the op's span,
@@ -162,6 +183,7 @@ func (o *op) scanMeta(s keys.Span, wait kv.WaitPolicy, visit func([]kv.KeyValue)
 		if br.Err != nil {
 			return br.Err
 		}
+		r.metaScans++
 		if rows, _ := kv.ScanResult(br.Responses[0]); visit(rows) {
 			return nil
 		}

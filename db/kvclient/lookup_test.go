@@ -97,3 +97,20 @@ func TestLookupRetriesEmptyMeta(t *testing.T) {
 		t.Errorf("after the record appeared: %v", br.Err)
 	}
 }
+
+// A lookup needs two calls of 3 ms each. An attempt has time for one, and evicts its result when the
+// second times out.
+func TestLookupOutlivesShortDeadline(t *testing.T) {
+	f := newFakeCluster(t, 1)
+	f.split(keys.Key("m"), 2)
+	f.split(keys.Meta2Key(keys.Key("a")), 3)
+	f.metaDelay = 2 * time.Millisecond
+	get := &kv.BatchRequest{Header: kv.Header{Deadline: 3500 * time.Microsecond}, Requests: []kv.Request{&kv.GetRequest{Key: keys.Key("x")}}}
+	f.metas = true
+	for range 5 { // the first attempts only learn that the first range has split
+		if br, _ := f.do(get); br.Err == nil {
+			return
+		}
+	}
+	t.Errorf("no attempt succeeded:\n%s", f.log.String())
+}
