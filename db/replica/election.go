@@ -30,14 +30,15 @@ func (r *Replica) rearm(draw bool) {
 // tickElection counts one tick without a leader. At the election time-out a voter campaigns, and
 // any other replica wakes the voters, with back-off. The time-out exceeds ElectionTicks, since peers
 // refuse their votes until then. A random part of a tick separates the campaigns of replicas that
-// tick together. If the leader's node is unreachable too, the shortest time-out applies.
+// tick together. If the leader's node is unreachable too, the shortest time-out applies. A former leader
+// may wait longer: see deferCampaign.
 func (r *Replica) tickElection() {
 	e := &r.election
 	e.elapsed++
 	if e.elapsed > r.cfg.Tunables.ElectionTicks && mayHoldLease(r.self) && r.leaderIsDown() {
 		e.target = min(e.target, e.elapsed)
 	}
-	if e.elapsed < e.target || e.timer != 0 {
+	if e.elapsed < e.target+e.deferred || e.timer != 0 {
 		return
 	}
 	if !mayHoldLease(r.self) {
@@ -79,6 +80,7 @@ func (r *Replica) campaign() {
 		return // the others' votes could elect it
 	}
 	r.election.withdrawn = false
+	r.election.deferred = 0
 	r.cfg.Env.Probe(probeCampaign)
 	r.rearm(true)
 	_ = r.rn.Campaign() // it has no error to give for a local message

@@ -40,10 +40,11 @@ func (r *Replica) Reconnected(n kv.NodeID) {
 }
 
 // appendAgain sends a follower the entries after the last one that it has acknowledged,
-// none if it has all. The library goes on from its answer.
+// none if it has all. Raft continues from its answer. An abdicating leader sends nothing, since
+// any message would delay the election of its successor.
 func (r *Replica) appendAgain(to kv.ReplicaID) {
 	p, ok := r.progress(to)
-	if !ok || p.State == tracker.StateSnapshot {
+	if !ok || p.State == tracker.StateSnapshot || r.isAbdicating() {
 		return
 	}
 	term, err := r.log.Term(p.Match)

@@ -13,8 +13,8 @@ import (
 // campaign as soon as a request wakes them. Each would grant the other's pre-vote, vote for itself,
 // and then wait for an election time-out. So rivals are ranked, and the lower one withdraws.
 
-// noteRival handles another replica's request for votes during r's own campaign. It runs before
-// Raft sees the request.
+// noteRival handles another replica's request for votes during r's own campaign, or while that is
+// deferred. It runs before Raft sees the request.
 func (r *Replica) noteRival(m *raftpb.Message) {
 	st := r.rn.BasicStatus()
 	isVote := m.Type == raftpb.MsgVote
@@ -28,14 +28,25 @@ func (r *Replica) noteRival(m *raftpb.Message) {
 		// of them wins, the higher one tries again early.
 		e := &r.election
 		e.elapsed = max(e.elapsed, e.target-r.cfg.Tunables.HeartbeatTicks-1)
+	case r.compareLog(m) > 0:
+		r.election.deferred = 0 // the rival cannot have r's vote, and may need it
 	}
+}
+
+// deferCampaign lets the others campaign first, after r has lost its quorum as the leader. Its links may
+// be good enough to win an election again, and still too bad to lead.
+func (r *Replica) deferCampaign() { r.election.deferred = 2 * r.cfg.Tunables.ElectionTicks }
+
+// compareLog returns a positive number if r has a newer log than the sender of a request for votes,
+// and 0 if the logs are equal.
+func (r *Replica) compareLog(m *raftpb.Message) int {
+	return cmp.Or(cmp.Compare(r.log.last.term, m.LogTerm), cmp.Compare(r.log.last.index, m.Index))
 }
 
 // outranks reports whether r has a newer log than the sender of a request for votes, or an equal
 // log and a lower ID.
 func (r *Replica) outranks(m *raftpb.Message) bool {
-	last := r.log.last
-	return cmp.Or(cmp.Compare(last.term, m.LogTerm), cmp.Compare(last.index, m.Index), cmp.Compare(m.From, uint64(r.self.ReplicaID))) > 0
+	return cmp.Or(r.compareLog(m), cmp.Compare(m.From, uint64(r.self.ReplicaID))) > 0
 }
 
 // campaignIfDeposed campaigns at once if r has lost its leadership to a later term in which it has

@@ -20,7 +20,7 @@ var errUnavailable = errors.New("the replica has a stalled disk or no quorum")
 // availability is what a replica needs to notice that it is unavailable, and to release requests.
 type availability struct {
 	leaderless int        // consecutive ticks without a known leader
-	leaseless  int        // ticks for which r has led and requested a lease, since it last had one
+	leaseless  int        // ticks for which r has led and waited for a lease, less those with a timely one
 	parked     []env.Task // of the requests that wait in the replica
 }
 
@@ -38,9 +38,11 @@ func (r *Replica) tickAvailability() {
 	a.leaderless++
 	if r.rn.BasicStatus().Lead != raft.None {
 		a.leaderless = 0
+		r.election.deferred = 0
 	} else if r.role == raft.StateLeader {
 		// Raft has just stepped down, after an election time-out without a quorum.
 		a.leaderless = r.cfg.Tunables.ElectionTicks
+		r.deferCampaign()
 	}
 	r.stepDownIfLeaseless()
 	if !r.unavailable() {
@@ -75,23 +77,30 @@ func (r *Replica) stepDownIfStalled() {
 	}
 }
 
-// stepDownIfLeaseless relinquishes the leadership if r's requests have brought no valid lease for as long
-// as one lasts. Its links may be good enough for heartbeats, while each lease expires before it commits.
+// stepDownIfLeaseless relinquishes the leadership if r has waited for leases longer than it has held timely
+// ones, by as much as one lasts. Its links may be good enough for heartbeats, while each lease commits too late.
 func (r *Replica) stepDownIfLeaseless() {
 	a := &r.availability
 	if a.leaseless == 0 && r.lease.request == nil {
 		return
 	}
-	if r.role != raft.StateLeader || r.HoldsLease() {
+	switch held := r.HoldsLease(); {
+	case r.role != raft.StateLeader || held && r.idle():
 		a.leaseless = 0
-		return
-	}
-	if r.lease.request != nil && !r.isAbdicating() {
+	case held && r.leaseIsTimely():
+		a.leaseless = max(a.leaseless-1, 0) // one quick commit does not show that the links have recovered
+	case !held && r.lease.request != nil && !r.isAbdicating():
 		a.leaseless++
 		if r.isAbdicating() {
 			r.stepDown()
 		}
 	}
+}
+
+// leaseIsTimely reports whether r's lease is epoch-based, or has over half of its duration left.
+func (r *Replica) leaseIsTimely() bool {
+	l := &r.state.Lease
+	return l.Epoch > 0 || r.cfg.Clock.Present().Add(r.cfg.Tunables.LeaseDuration/2).Less(l.Expiration)
 }
 
 // isAbdicating reports whether r has failed to get a lease for too long. It then falls silent,

@@ -1,0 +1,34 @@
+package store
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"go.etcd.io/raft/v3/raftpb"
+)
+
+func TestLeaderThatLostItsQuorumCampaignsLast(t *testing.T) {
+	r := newRules(t, 3, map[string]int64{"raft.quiesce.ticks": 1000})
+	former, set := r.at, r.at.store.rcfg.Tunables
+	candidates := r.lose(raftpb.MsgPreVote)
+	r.isolate(former, true)
+	r.until(time.Minute, func() bool { return !former.store.Replica(1).IsLeader() })
+	r.isolate(former, false)
+	r.run(time.Duration(2*set.ElectionTicks+2) * set.Tick) // the longest time-out of the others
+	r.want("it has campaigned", slices.Contains(*candidates, former.id), false)
+	r.until(time.Minute, func() bool { return slices.Contains(*candidates, former.id) })
+}
+
+// The only other voter lacks an entry, so nobody else can be elected.
+func TestFormerLeaderWithNewestLogDoesNotWait(t *testing.T) {
+	r := newRules(t, 3, map[string]int64{"raft.quiesce.ticks": 1000, "raft.election.ticks": 10})
+	former, set := r.at, r.at.store.rcfg.Tunables
+	leads := former.store.Replica(1).IsLeader
+	r.follower().kill(false)
+	r.isolate(former, true)
+	former.send(0, put("a", "1"))
+	r.until(time.Minute, func() bool { return !leads() })
+	r.isolate(former, false)
+	r.until(time.Duration(2*set.ElectionTicks+3)*set.Tick, leads)
+}
