@@ -39,7 +39,7 @@ func TestFoundResolve(t *testing.T) {
 func isKept(s *scenarios.Scenario) bool { return s.Origin != nil && s.Origin.Rate != nil }
 
 // TestKeptFailuresDoNotReturn rechecks the files from simulate keep. It uses fresh seeds, so it depends on no trace.
-// The budget must allow enough runs for the rarest failure on a busy machine. A file that cannot be decided may use it all.
+// The budget must allow enough runs for the rarest failure on a busy machine. A rare one uses it all, for more evidence.
 func TestKeptFailuresDoNotReturn(t *testing.T) {
 	soak.Only(t)
 	for _, name := range scenarios.Found() {
@@ -51,12 +51,12 @@ func TestKeptFailuresDoNotReturn(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r, err := recheck.Recheck(c, recheck.WallBudget(10*time.Minute), run.Request{Out: t.ArtifactDir()})
+			r, err := recheck.Recheck(c, recheck.WallBudget(5*time.Minute), run.Request{Out: t.ArtifactDir()})
 			if err != nil {
 				t.Fatal(err)
 			}
 			if !r.PassesAsTest() {
-				t.Errorf("%s\n%s\nagain: simulate recheck -budget 10m %s", r.Answer, r.Details(), name)
+				t.Errorf("%s\n%s\nagain: simulate recheck -budget 5m %s", r.Answer, r.Details(), name)
 			}
 		})
 	}
