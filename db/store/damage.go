@@ -83,6 +83,33 @@ func (s *Store) repair(t env.Task, d *storage.Damage) error {
 	return nil
 }
 
+// shedDamagedLeases starts to move the leases of all damaged replicas. Blocks are repaired one at a time,
+// and the repair of one may need a range that this store cannot serve because of another.
+func (s *Store) shedDamagedLeases() {
+	if len(s.cfg.Engine.Damaged()) == 0 || s.shedding {
+		return
+	}
+	s.shedding = true
+	s.cfg.Env.Go("store: leases of damaged replicas", func(t env.Task) {
+		t.SetDeadline(s.cfg.Env.Mono() + evictPatience)
+		for _, r := range slices.Clone(s.replicas) {
+			if !r.Gone() && !s.stopped && s.overlapsDamage(r.Desc()) {
+				s.shedLease(t, r)
+			}
+		}
+		s.shedding = false
+	})
+}
+
+// shedLease tries to transfer r's lease, if it has one, to another voter.
+func (s *Store) shedLease(t env.Task, r *replica.Replica) {
+	for _, to := range r.Desc().Replicas {
+		if r.HoldsLease() && to.StoreID != s.cfg.StoreID && to.Type == kv.VoterFull && s.Live(to.NodeID) {
+			_, _ = r.TransferLease(t, to.StoreID) // on failure the next voter is tried
+		}
+	}
+}
+
 // evict makes one attempt to have a replica removed from its range.
 func (s *Store) evict(t env.Task, r *replica.Replica) {
 	if r.Gone() || s.stopped {
@@ -90,11 +117,7 @@ func (s *Store) evict(t env.Task, r *replica.Replica) {
 	}
 	defer t.SetDeadline(t.SetDeadline(s.cfg.Env.Mono() + evictPatience))
 	// The lease goes first, because the change reads the descriptor, which may be in the block.
-	for _, to := range r.Desc().Replicas {
-		if r.HoldsLease() && to.StoreID != s.cfg.StoreID && to.Type == kv.VoterFull && s.Live(to.NodeID) {
-			_, _ = r.TransferLease(t, to.StoreID) // on failure the next voter is tried
-		}
-	}
+	s.shedLease(t, r)
 	if d, self := r.Desc(), r.Self(); s.canSpare(d, self) {
 		_, err := s.cfg.DB.Batch(t, kv.Header{}, &kv.AdminChangeReplicasRequest{Key: d.StartKey, Generation: d.Generation,
 			Changes: []kv.ReplicaChange{{NodeID: self.NodeID, StoreID: self.StoreID, To: kv.RoleNone}}})
@@ -154,7 +177,7 @@ func touches(d *storage.Damage, desc *kv.RangeDescriptor) bool {
 	return slices.ContainsFunc(spans[:], spanOf(d).Overlaps) || spanOf(d).Overlaps(keys.RangeIDUnreplicatedSpan(desc.RangeID))
 }
 
-// overlapsDamage reports whether a new replica of the range would have to be removed again.
+// overlapsDamage reports whether a replica of the range may have keys in any damaged block.
 func (s *Store) overlapsDamage(desc *kv.RangeDescriptor) bool {
 	return slices.ContainsFunc(s.cfg.Engine.Damaged(), func(d *storage.Damage) bool { return touches(d, desc) })
 }

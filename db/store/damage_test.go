@@ -167,3 +167,25 @@ func TestCorruptStateOfAbsentReplicaIsFatal(t *testing.T) {
 		})
 	}
 }
+
+// The repair of another block may wait for this range, for example to update its meta record.
+func TestDamagedReplicaShedsLeaseDuringAnotherRepair(t *testing.T) {
+	r := newRules(t, 3, map[string]int64{"storage.block": 256, "storage.scrub.interval": int64(time.Second), "raft.quiesce.ticks": 1000})
+	damaged, marker := r.at, "the value in the damaged block"
+	damaged.store.repairing = true
+	b := damaged.engine.NewBatch()
+	for i := range 100 {
+		value := strings.Repeat("v", len(marker))
+		if i == 50 {
+			value = marker
+		}
+		b.Put(key(fmt.Sprintf("z%03d", i)), []byte(value))
+	}
+	damaged.proc.Go("corrupt", func(task env.Task) {
+		damaged.engine.Commit(b, false, nil)
+		if err := damaged.corruptTable(task, []byte(marker)); err != nil {
+			t.Error(err)
+		}
+	})
+	r.until(5*time.Second, func() bool { return damaged.store.Replica(1).State().Lease.Replica.NodeID != damaged.id })
+}

@@ -104,7 +104,7 @@ var stepRules = append(fieldrule.While("after a change of the replicas", replica
 	}),
 	fieldrule.Free[Store]("snapshots.outgoing snapshots.complete", "they only avoid repeated work"),
 	fieldrule.Free[Store]("snapshots.s snapshots.rate snapshots.memory snapshots.limit snapshots.idle drainLine tellLine", "only Open sets them"),
-	fieldrule.Free[Store]("gc splits replicaGC leftovers allocator loadSplits merges checks followed holders tickTimer repairing",
+	fieldrule.Free[Store]("gc splits replicaGC leftovers allocator loadSplits merges checks followed holders tickTimer repairing shedding",
 		"they decide only when work is done, and the work checks its conditions again"),
 	fieldrule.Free[Store]("space", "it only refuses requests and drops messages"),
 	fieldrule.Free[Store]("disk", "it decides only which store serves"),
