@@ -42,5 +42,8 @@ func TestHoldExcusesOnlyKeysThatItCanBlock(t *testing.T) {
 		if v.Valid == OK && !strings.Contains(v.Summary, "not judged while a slow transaction") {
 			t.Errorf("%s: the summary does not say what was left out: %s", c.name, v.Summary)
 		}
+		if strings.Contains(v.Summary, "no key was requested") {
+			t.Errorf("%s: the summary denies the excused requests: %s", c.name, v.Summary)
+		}
 	}
 }

@@ -50,6 +50,8 @@ func Unserved(d *Demand, x Excuses, bound int64) Verdict {
 		v.Summary = fmt.Sprintf("faults left no period of %.1f s in which progress was required (%s)", seconds, x.Why)
 	case total == 0:
 		v.Summary = fmt.Sprintf("clients ran for less than %.1f s", seconds)
+	case stretches == 0 && len(held) > 0:
+		v.Summary = fmt.Sprintf("no wait of %.1f s could be judged", seconds)
 	case stretches == 0:
 		v.Summary = fmt.Sprintf("in the %d s in which progress was required, no key was requested early enough to wait for %.1f s", total/1e9, seconds)
 	default:

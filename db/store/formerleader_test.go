@@ -20,7 +20,7 @@ func TestLeaderThatLostItsQuorumCampaignsLast(t *testing.T) {
 	r.until(time.Minute, func() bool { return slices.Contains(*candidates, former.id) })
 }
 
-// The only other voter lacks an entry, so nobody else can be elected.
+// The only other voter lacks an entry, so only the former leader can be elected.
 func TestFormerLeaderWithNewestLogDoesNotWait(t *testing.T) {
 	r := newRules(t, 3, map[string]int64{"raft.quiesce.ticks": 1000, "raft.election.ticks": 10})
 	former, set := r.at, r.at.store.rcfg.Tunables

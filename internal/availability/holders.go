@@ -13,7 +13,7 @@ import (
 const messagesPerRequest = 6
 
 // DelayedHolders returns the writing transactions that ran for over half of the bound for a key on delayed
-// links. Each period ends when the delays can no longer explain it, even if all messages had the longest.
+// links. A period lasts at most as long as the answered requests need if each message has the longest delay.
 // Shorter transactions are left out, or any delay would leave no period to judge.
 func (m *Model) DelayedHolders(ops []history.Op, bound time.Duration) (holds []checker.Hold) {
 	for _, f := range m.Faults {
