@@ -26,7 +26,7 @@ var (
 	knobLogStale     = env.Knob{Name: "raft.log.stale.bytes", Default: 64 << 10, Min: 1 << 10, Max: 64 << 20, Doc: "bytes of log that start a truncation of what all replicas have"}
 	knobQuiesceAfter = env.Knob{Name: "raft.quiesce.ticks", Default: 6, Min: 1, Max: 1 << 30, Doc: "ticks without a request after which an idle range may quiesce"}
 	knobLease        = env.Knob{Name: "lease.duration", Default: int64(6 * time.Second), Min: int64(2 * time.Second), Max: int64(20 * time.Second), Time: true, Doc: "length of an expiration lease"}
-	knobLeaseRenew   = env.Knob{Name: "lease.renew.percent", Default: 50, Min: 20, Max: 90, Doc: "percent of the lease that may be left when it is renewed"}
+	knobLeaseRenew   = env.Knob{Name: "lease.renew.percent", Default: 50, Min: 20, Max: 90, Doc: "percent of the lease that is left when it is renewed; more if renewals are slow"}
 	knobLeaseEpoch   = env.Knob{Name: "lease.epoch", Default: 1, Min: 0, Max: 1, Doc: "1: ranges that liveness does not need have leases that last as long as their holder's epoch"}
 	// What a transaction writes after longer than that is moved up, and it has to refresh all it has
 	// read: with a tenth of a second nobody who talks across an ocean gets a commit through where
@@ -57,7 +57,7 @@ type Tunables struct {
 	LogBytes, LogKeepFactor         int64
 	LogStaleBytes                   int64
 	QuiesceTicks                    int
-	LeaseDuration, LeaseRenewBefore time.Duration // renewed when no more than this is left
+	LeaseDuration, LeaseRenewBefore time.Duration // renewed when this is left, or earlier: see renewalMargin
 	EpochLeases                     bool
 	ClosedLag, ClosedLead           time.Duration
 	MaxCommandBytes                 int64

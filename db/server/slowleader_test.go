@@ -82,3 +82,19 @@ func TestAbdicatingLeaderIsSilentAfterReset(t *testing.T) {
 		t.Error("n1 resent entries")
 	}
 }
+
+// A fifth of the lease is less than the maximum clock offset, and each extension takes 400 ms.
+func TestLeaseIsExtendedBeforeStasis(t *testing.T) {
+	w := newWorld(t, map[string]int64{"lease.epoch": 0, "lease.duration": int64(2 * time.Second), "lease.renew.percent": 20}, nil)
+	w.lease(2, 1)
+	w.net.Degrade([]string{"n2", "n3"}, []string{"n1"}, network.LinkFault{Delay: 400 * time.Millisecond})
+	leader := w.node(1).server.Replica(2)
+	for elapsed := time.Duration(0); elapsed < 8*time.Second; elapsed += 50 * time.Millisecond {
+		w.sendAt(1, &kv.GetRequest{Key: dialogueKey("a")})
+		w.run(50 * time.Millisecond)
+		// The first extension shows how slow the links are.
+		if elapsed > 3*time.Second && !leader.HoldsLease() {
+			t.Fatalf("n1 has no valid lease after %v", elapsed)
+		}
+	}
+}
