@@ -107,7 +107,7 @@ var coordinatorRules = fieldrule.Table[coordinator]{
 	fieldrule.Free[coordinator]("txn.TxnMeta.Priority txn.DeadlockTimeout", "the client may set it at any time"),
 	fieldrule.Free[coordinator]("txn.TxnMeta.MinTS", "it moves when the anchor is chosen; the rules of the record bind it from then on"),
 	fieldrule.Free[coordinator]("txn.TxnMeta.Sequence", "each request has its own, from seq.last"),
-	fieldrule.Free[coordinator]("heart.due heart.recorded", "they decide only when the next heartbeat is sent"),
+	fieldrule.Free[coordinator]("heart.due heart.recorded heart.took", "they decide only when the next heartbeat is sent, and its deadline"),
 	fieldrule.Free[coordinator]("s watch attempts heart.c heart.next seq.next pipe.c pipe.next reads.c reads.next commit last", "only newCoordinator sets them"),
 	fieldrule.Free[coordinator]("locker", "it only adds locks to reads, which are still refreshed"),
 	fieldrule.MonotonicTime("guard", func(c *coordinator) hlc.Timestamp { return c.guard.record.confirmed }),

@@ -23,6 +23,8 @@ type heartbeater struct {
 	beat     kv.TxnID // the transaction that gets heartbeats, or zero
 	recorded kv.TxnID // whose record writeRecord has written
 	due      *heart   // the next beat, if it is in the line
+
+	took time.Duration // how long the last heartbeat lasted, with or without an answer
 }
 
 // Send implements kv.Sender.
@@ -60,15 +62,20 @@ func recordRefused(err *kv.Error) bool {
 	return err != nil && err.Kind == kv.TransactionAborted && err.Detail != nil && err.Detail.Abort == kv.AbortNoRecord
 }
 
+// sendHeartbeat sends one heartbeat. Its deadline adapts to slow links. With a fixed one, no heartbeat
+// might ever be answered, and the abandoned ones would queue for the record ahead of the commit.
 func (l *heartbeater) sendHeartbeat(t env.Task) *kv.BatchResponse {
 	c := l.c
 	txn := *c.txn
 	txn.Status = kv.Pending
 	c.s.metrics.Heartbeats++
-	return c.s.below.Send(t, &kv.BatchRequest{
-		Header:   kv.Header{Txn: &txn, Gateway: c.s.gateway, Deadline: c.s.set.heartbeat * 5},
+	began := c.s.p.Mono()
+	br := c.s.below.Send(t, &kv.BatchRequest{
+		Header:   kv.Header{Txn: &txn, Gateway: c.s.gateway, Deadline: max(5*c.s.set.heartbeat, 2*l.took)},
 		Requests: []kv.Request{&kv.HeartbeatTxnRequest{Key: txn.Key, Now: c.s.clock.Now()}},
 	})
+	l.took = c.s.p.Mono() - began
+	return br
 }
 
 // begin starts the heart, unless it beats.

@@ -81,3 +81,28 @@ func TestTxnIDsAreUniqueWithoutRandomness(t *testing.T) {
 		}
 	}
 }
+
+// slowSender answers each batch after a delay, unless its deadline is shorter.
+type slowSender struct {
+	next  kv.Sender
+	delay time.Duration
+}
+
+func (s slowSender) Send(t env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
+	if t.Sleep(min(s.delay, ba.Deadline)) != nil || ba.Deadline < s.delay {
+		return &kv.BatchResponse{Err: kv.Errorf(kv.Timeout, "deadline exceeded")}
+	}
+	return s.next.Send(t, ba)
+}
+
+func TestHeartbeatDeadlineAdaptsToSlowLinks(t *testing.T) {
+	withWrite(t, kv.TxnOptions{}, func(task env.Task, c *coordinator) {
+		c.heart.ended() // only the test sends heartbeats
+		c.s.below = slowSender{c.s.below, 7 * c.s.set.heartbeat}
+		for i, wantAnswer := range []bool{false, true, true} {
+			if err := c.heart.sendHeartbeat(task).Err; (err == nil) != wantAnswer {
+				t.Errorf("heartbeat %d returned %v", i+1, err)
+			}
+		}
+	})
+}
