@@ -158,6 +158,9 @@ type Action struct {
 	Expect Value
 	// Result is what the action saw. None when it saw nothing or nobody knows.
 	Result Value
+	// Answered is when an interactive transaction received the Result of a read, or 0 if that is unknown.
+	// Consistency checks ignore it, and history files do not store it.
+	Answered int64
 }
 
 // String prints an action for people: "r x = 3", "w x 4", "cas x 3 → 4".
@@ -200,6 +203,9 @@ type Op struct {
 	// Interactive marks a transaction that sends its requests one by one. Only driver.Transact sets it.
 	// Consistency checks ignore it, and history files do not store it.
 	Interactive bool
+	// Retried marks an interactive transaction whose Actions are not those of its first attempt.
+	// Consistency checks ignore it, and history files do not store it.
+	Retried bool
 	// Purpose separates the workload's requests from the simulator's own. Consistency checks ignore
 	// it, and history files do not store it.
 	Purpose Purpose

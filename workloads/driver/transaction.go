@@ -79,10 +79,11 @@ func (b *Base) Transact(t env.Task, c *Client, o TxnOptions, fn func(x *Transact
 	return Outcome{x.Op, err}
 }
 
-// begin begins an attempt. Of the one before nothing is left.
+// begin starts an attempt, and discards what the previous one has done.
 func (x *Transaction) begin(tx Tx) {
 	if x.attempts++; x.attempts > 1 {
 		x.retries++
+		x.Op.Retried = true
 		x.undo(x.Op.Actions)
 		x.reportContradictions()
 	}
@@ -183,14 +184,18 @@ func (x *Transaction) limit(a *history.Action, op Op, res OpResult) {
 	a.Arg = history.Rows(covered...)
 }
 
-// Record records an action that a SQL statement has done.
+// Record records an action that a SQL statement has just done.
 func (x *Transaction) Record(a history.Action) {
-	x.Op.Actions = append(x.Op.Actions, a)
 	x.CheckRead(&a)
+	x.Op.Actions = append(x.Op.Actions, a)
 }
 
-// CheckRead compares the result of an action with Known, and updates Known.
+// CheckRead compares the result of an action with Known, and updates Known. For a read, it records
+// the present time as that of the answer.
 func (x *Transaction) CheckRead(a *history.Action) {
+	if !a.F.Writes() && !a.Result.IsNone() {
+		a.Answered = x.Client.Now()
+	}
 	switch a.F {
 	case history.Read:
 		x.see(a.Key, a.Result)

@@ -1,0 +1,43 @@
+package driver
+
+import (
+	"testing"
+
+	"simulacrum/checker/history"
+	"simulacrum/sim/env"
+)
+
+// retryingEndpoint runs each transaction a fixed number of times.
+type retryingEndpoint struct {
+	namedEndpoint
+	attempts int
+}
+
+func (e *retryingEndpoint) Txn(_ env.Task, _ TxnOptions, fn func(Tx) error) (TxnResult, error) {
+	for range e.attempts {
+		if err := fn(nil); err != nil {
+			return TxnResult{}, err
+		}
+	}
+	return TxnResult{}, nil
+}
+
+func TestTransactionRecordsRetriesAndTimesOfReads(t *testing.T) {
+	for _, attempts := range []int{1, 2} {
+		var now int64
+		c := newTestClient(&retryingEndpoint{attempts: attempts}, func() int64 { return now })
+		base := NewBase("test", Params{})
+		op := base.Transact(nil, c, TxnOptions{}, func(x *Transaction) error {
+			now += 10
+			x.Record(history.Action{F: history.Read, Key: "a", Result: history.Int(1)})
+			x.Record(history.Action{F: history.Write, Key: "a", Arg: history.Int(2)})
+			return nil
+		}).Op
+		if read, write := op.Actions[0], op.Actions[1]; read.Answered != now || write.Answered != 0 {
+			t.Errorf("the read was answered at %d and the write at %d, want %d and 0", read.Answered, write.Answered, now)
+		}
+		if op.Retried != (attempts > 1) {
+			t.Errorf("Retried is %v after %d attempts", op.Retried, attempts)
+		}
+	}
+}
