@@ -154,7 +154,7 @@ var leaseRules = append(fieldrule.While("within one lease", func(a, b *Replica) 
 	fieldrule.Monotonic("state.Lease.Sequence", func(r *Replica) int64 { return r.state.Lease.Sequence }),
 	fieldrule.Monotonic("lease.revoked", func(r *Replica) int64 { return r.lease.revoked }),
 	fieldrule.Always("lease.revoked", "is at most the applied lease", func(r *Replica) bool { return r.lease.revoked <= r.state.Lease.Sequence }),
-	fieldrule.Free[Replica]("lease.request lease.took lease.step lease.barred lease.unheard lease.followed lease.offered", "they decide only when a lease is requested"),
+	fieldrule.Free[Replica]("lease.request lease.took lease.step lease.barred lease.unheard lease.followed lease.transferTerm lease.offered", "they decide only when a lease is requested"),
 )
 
 var servingRules = fieldrule.Table[Replica]{
@@ -210,7 +210,7 @@ var splitRules = fieldrule.Table[Replica]{
 	fieldrule.Free[Replica]("rangeID self rn log hard role term leader appends truncations incoming state.AppliedIndex state.AppliedTerm "+
 		"state.LeaseAppliedIndex proposals", "the right side is a new Raft group"),
 	fieldrule.Free[Replica]("state.Stats requests counters", "they are divided by key"),
-	fieldrule.Free[Replica](transientFields+" lease.request lease.took lease.step lease.barred lease.unheard lease.followed lease.offered", "they limit nothing that is served"),
+	fieldrule.Free[Replica](transientFields+" lease.request lease.took lease.step lease.barred lease.unheard lease.followed lease.transferTerm lease.offered", "they limit nothing that is served"),
 }
 
 // inheritedTime returns the rule that the right side of a split has an applied timestamp of the left

@@ -1,6 +1,10 @@
 package replica
 
-import "time"
+import (
+	"time"
+
+	"simulacrum/db/kv"
+)
 
 // Health is the state of the disk and the node, shared by a store and its replicas. It
 // affects only availability and latency.
@@ -9,11 +13,15 @@ type Health struct {
 	Stalled bool
 	// InDoubt reports whether the disk or the network shows the first signs of a failure. It may be nil.
 	InDoubt func() bool
+	// LossyLink reports whether the link to a node seems to lose many messages. It may be nil.
+	LossyLink func(kv.NodeID) bool
 	// Appends is updated by leaders, and reset by the store.
 	Appends AppendTimes
 }
 
 func (h *Health) inDoubt() bool { return h.Stalled || h.InDoubt != nil && h.InDoubt() }
+
+func (h *Health) isLossy(to kv.NodeID) bool { return h.LossyLink != nil && h.LossyLink(to) }
 
 // AppendTimes compares the log writes of leaders with those of their followers.
 type AppendTimes struct {

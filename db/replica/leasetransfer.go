@@ -53,8 +53,8 @@ func (r *Replica) awaitTarget(t env.Task, to kv.ReplicaDescriptor, index uint64)
 	}
 }
 
-// TransferLease hands the lease to the range's replica on the target store. When
-// it fails, or is ambiguous, the own lease is gone all the same.
+// TransferLease transfers the lease to the range's replica on the target store. Once the transfer has
+// been proposed, r no longer uses its lease, even if the result is an error or is ambiguous.
 func (r *Replica) TransferLease(t env.Task, target kv.StoreID) (kv.Lease, *kv.Error) {
 	defer r.exit(r.enter())
 	to, ok := r.state.Desc.Replica(target)
@@ -100,6 +100,7 @@ func (r *Replica) TransferLease(t env.Task, target kv.StoreID) (kv.Lease, *kv.Er
 		return kv.Lease{}, r.errorf(kv.NodeUnavailable, "%s", err)
 	}
 	r.lease.revoked = prev.Sequence
+	r.lease.transferTerm = r.term
 	r.cfg.Env.Probe(probeLeaseRevoked)
 	c := Command{Kind: KindLease, LeaseSequence: prev.Sequence, Closed: r.closing.promised, Lease: LeaseChange{
 		Next: next, PrevSequence: prev.Sequence, PrevProposed: prev.ProposedTS, Transfer: true,

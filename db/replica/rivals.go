@@ -28,7 +28,7 @@ func (r *Replica) noteRival(m *raftpb.Message) {
 		// of them wins, the higher one tries again early.
 		e := &r.election
 		e.elapsed = max(e.elapsed, e.target-r.cfg.Tunables.HeartbeatTicks-1)
-	case r.compareLog(m) > 0:
+	case r.compareLog(m) > 0 && !r.hasLossyLinks():
 		r.election.deferred = 0 // the rival cannot have r's vote, and may need it
 	}
 }
@@ -49,11 +49,18 @@ func (r *Replica) outranks(m *raftpb.Message) bool {
 	return cmp.Or(r.compareLog(m), cmp.Compare(m.From, uint64(r.self.ReplicaID))) > 0
 }
 
-// campaignIfDeposed campaigns at once if r has lost its leadership to a later term in which it has
-// neither voted nor seen a leader. The candidate of that term may lack entries and be unable to win.
-// If the term does have a leader, its followers ignore the pre-vote.
-func (r *Replica) campaignIfDeposed(ledTerm uint64) {
-	if st := r.rn.BasicStatus(); st.Term > ledTerm && st.Lead == raft.None && st.Vote == raft.None {
+// campaignIfDeposed campaigns at once if a later term has ended r's term, and r has neither voted nor
+// seen a leader in it. The candidate of that term may lack entries and be unable to win.
+// If the term does have a leader, its followers ignore the pre-vote. With lossy links, r waits instead.
+func (r *Replica) campaignIfDeposed(previousTerm uint64) {
+	switch st := r.rn.BasicStatus(); {
+	case st.Term <= previousTerm || st.Lead != raft.None || st.Vote != raft.None:
+	case r.hasLossyLinks():
+		r.deferCampaign()
+	default:
 		r.campaign()
 	}
 }
+
+// isCalledElection reports whether a request for votes comes from a campaign without a pre-vote.
+func isCalledElection(m *raftpb.Message) bool { return string(m.Context) == "CampaignTransfer" }

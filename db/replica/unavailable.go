@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
 
 	"simulacrum/db/kv"
 	"simulacrum/db/rules"
@@ -19,9 +20,11 @@ var errUnavailable = errors.New("the replica has a stalled disk or no quorum")
 
 // availability is what a replica needs to notice that it is unavailable, and to release requests.
 type availability struct {
-	leaderless int        // consecutive ticks without a known leader
-	leaseless  int        // ticks for which r has led and waited for a lease, less those with a timely one
-	parked     []env.Task // of the requests that wait in the replica
+	leaderless int         // consecutive ticks without a known leader
+	leaseless  int         // ticks for which r has led and waited for a lease, less those with a timely one
+	commit     commitWatch // of an entry that r has appended as the leader
+	lossy      bool        // r is abdicating because of lossy links
+	parked     []env.Task  // of the requests that wait in the replica
 }
 
 // unavailable reports whether r cannot complete writes.
@@ -32,7 +35,7 @@ func (r *Replica) lostQuorum() bool {
 	return r.availability.leaderless >= r.cfg.Tunables.ElectionTicks && r.ownsLease() && r.rn.BasicStatus().Lead == raft.None
 }
 
-// tickAvailability releases the requests and the leadership of an unavailable replica.
+// tickAvailability releases the requests and the leadership of a replica that cannot serve.
 func (r *Replica) tickAvailability() {
 	a := &r.availability
 	a.leaderless++
@@ -44,7 +47,11 @@ func (r *Replica) tickAvailability() {
 		a.leaderless = r.cfg.Tunables.ElectionTicks
 		r.deferCampaign()
 	}
-	r.stepDownIfLeaseless()
+	r.countLeaseless()
+	r.abdicateIfLossy()
+	if r.isAbdicating() {
+		r.callElection()
+	}
 	if !r.unavailable() {
 		return
 	}
@@ -77,9 +84,9 @@ func (r *Replica) stepDownIfStalled() {
 	}
 }
 
-// stepDownIfLeaseless relinquishes the leadership if r has waited for leases longer than it has held timely
-// ones, by as much as one lasts. Its links may be good enough for heartbeats, while each lease commits too late.
-func (r *Replica) stepDownIfLeaseless() {
+// countLeaseless counts how much longer r has waited for leases than it has held timely ones. Its links
+// may be good enough for heartbeats, while each lease commits too late.
+func (r *Replica) countLeaseless() {
 	a := &r.availability
 	if a.leaseless == 0 && r.lease.request == nil {
 		return
@@ -91,9 +98,6 @@ func (r *Replica) stepDownIfLeaseless() {
 		a.leaseless = max(a.leaseless-1, 0) // one quick commit does not show that the links have recovered
 	case !held && r.lease.request != nil && !r.isAbdicating():
 		a.leaseless++
-		if r.isAbdicating() {
-			r.stepDown()
-		}
 	}
 }
 
@@ -103,11 +107,11 @@ func (r *Replica) leaseIsTimely() bool {
 	return l.Epoch > 0 || r.cfg.Clock.Present().Add(r.cfg.Tunables.LeaseDuration/2).Less(l.Expiration)
 }
 
-// isAbdicating reports whether r has failed to get a lease for too long. It then falls silent,
-// so that the followers elect another leader even if its links are too bad for a transfer.
+// isAbdicating reports whether r has failed for too long to get a lease, or to commit over lossy links.
+// It then stops its heartbeats and appends, and calls an election: its links may be too bad for a transfer.
 func (r *Replica) isAbdicating() bool {
 	set := r.cfg.Tunables
-	return r.availability.leaseless > max(set.ElectionTicks, int(set.LeaseDuration/set.Tick))
+	return r.availability.lossy || r.availability.leaseless > max(set.ElectionTicks, int(set.LeaseDuration/set.Tick))
 }
 
 // stepDown transfers the leadership to a voter with the longest log.
@@ -116,6 +120,23 @@ func (r *Replica) stepDown() {
 	if r.rn.BasicStatus().LeadTransferee != raft.None {
 		return
 	}
+	if to, ok := r.successor(); ok {
+		r.TransferLeadership(to)
+	}
+}
+
+// callElection asks a voter with the longest log to campaign at once. Unlike a transfer, it does not
+// wait until that voter has caught up. Silence alone is not enough, since old messages that
+// arrive late would restart the followers' election time-outs.
+func (r *Replica) callElection() {
+	if to, ok := r.successor(); ok {
+		r.address(&raftpb.Message{Type: raftpb.MsgTimeoutNow, From: uint64(r.self.ReplicaID), To: uint64(to.ReplicaID), Term: r.term})
+	}
+}
+
+// successor returns another live voter with the longest log. It draws one of several, because
+// that voter may have failed too, and the next attempt should not always repeat this one.
+func (r *Replica) successor() (kv.ReplicaDescriptor, bool) {
 	var best []kv.ReplicaDescriptor
 	var longest uint64
 	for _, d := range r.state.Desc.Replicas {
@@ -129,10 +150,10 @@ func (r *Replica) stepDown() {
 		}
 		best = append(best, d)
 	}
-	if len(best) > 0 {
-		// The target may have stalled too, so the next attempt should not always repeat this one.
-		r.TransferLeadership(best[r.election.rand.IntN(len(best))])
+	if len(best) == 0 {
+		return kv.ReplicaDescriptor{}, false
 	}
+	return best[r.election.rand.IntN(len(best))], true
 }
 
 func (r *Replica) releaseRequests() {

@@ -40,6 +40,7 @@ func (c *conn) tick() {
 		if left <= 0 {
 			n.stats.PingTimeouts++
 			n.e.Probe(ProbePingTimeout)
+			c.link.peer.loss.noteTimeout(now, c.link.peer.heardSince(now-n.pingTimeout/2))
 			c.close(ErrPingTimeout)
 			return
 		}
@@ -88,7 +89,7 @@ func (c *conn) unused(now time.Duration) bool {
 	return true
 }
 
-// measure takes the measurement by a ping and its answer in.
+// measure records the round trip and the clock offset that the answer to a ping shows.
 func (c *conn) measure(f *frame) {
 	if !c.waiting || f.id != c.pingID {
 		return
@@ -99,6 +100,9 @@ func (c *conn) measure(f *frame) {
 	// The peer read its clock somewhere between the two moments. The middle is the
 	// best guess, and wrong by half a round trip at most.
 	p := c.link.peer
+	if c.link.class == System {
+		p.loss.noteAnswer(c.pingAt, now)
+	}
 	p.samples.add(sample{
 		rtt: rtt, at: now,
 		offset: time.Duration(f.wall - n.e.Wall() + int64(rtt/2)),

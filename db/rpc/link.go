@@ -12,6 +12,7 @@ type peer struct {
 	name    string
 	links   [NumClasses]*link
 	samples samples
+	loss    lossSigns
 	replies *window // of the default connection that the peer has dialed; may be nil
 	// isMeasured: it is among the node's measuredPeers.
 	isMeasured bool
@@ -216,6 +217,7 @@ func (c *conn) Receive(_ env.Conn, m env.Message) {
 	switch f.typ {
 	case framePong:
 		c.pong(f)
+		n.noteMark(c.link.peer.name, f.id)
 		c.receiveMark(f.id)
 	case frameResponse:
 		c.unconfirmed = c.unconfirmed && f.id != c.lastCall

@@ -65,6 +65,7 @@ func (s *server) Receive(c env.Conn, m env.Message) {
 			}
 		}
 	case framePing:
+		n.noteMark(c.Peer(), f.id)
 		if f.id&serverMark != 0 {
 			n.receiveEcho(c, f.id)
 			return

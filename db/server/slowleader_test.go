@@ -51,9 +51,7 @@ func TestLeaderWhoseEntriesAreLostFallsSilent(t *testing.T) {
 	w := newWorld(t, map[string]int64{"lease.epoch": 0, "lease.duration": int64(2 * time.Second)}, nil)
 	w.lease(2, 1)
 	w.writeWithin(time.Second, 5, "a")
-	for _, follower := range []kv.NodeID{2, 3} {
-		w.node(follower).proc.Machine().Intercept(env.MessagePrefix+"append", true).OnlyRange(2)
-	}
+	w.dropAppendsToFollowers()
 	w.sendAt(1, &kv.PutRequest{Key: dialogueKey("a"), Value: []byte("v")})
 	w.until(12*time.Second, "n1 still leads", func() bool { return !w.node(1).server.Replica(2).IsLeader() })
 }
@@ -63,8 +61,9 @@ func TestAbdicatingLeaderIsSilentAfterReset(t *testing.T) {
 	w := newWorld(t, map[string]int64{"lease.epoch": 0, "lease.duration": int64(2 * time.Second), "raft.election.ticks": 10}, nil)
 	w.lease(2, 1)
 	w.writeWithin(time.Second, 5, "a")
-	for _, follower := range []kv.NodeID{2, 3} {
-		w.node(follower).proc.Machine().Intercept(env.MessagePrefix+"append", true).OnlyRange(2)
+	w.dropAppendsToFollowers()
+	for _, n := range w.nodes[:replicas] {
+		n.proc.Machine().Intercept(env.MessagePrefix+"vote", true).OnlyRange(2) // or n1 would be replaced at once
 	}
 	w.sendAt(1, &kv.PutRequest{Key: dialogueKey("a"), Value: []byte("v")})
 	w.run(9 * time.Second) // the lease has ended, and an election time-out has passed since

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"simulacrum/db/gossip"
+	"simulacrum/db/kv"
 	"simulacrum/sim/env"
 )
 
@@ -54,3 +55,6 @@ func (s *Server) appendRoundTrips(trips []roundTrip) []roundTrip {
 	}
 	return trips
 }
+
+// hasLossyLink reports whether the link to a node seems to lose many messages.
+func (s *Server) hasLossyLink(to kv.NodeID) bool { return s.rpc.Lossy(s.peers.address(to)) }

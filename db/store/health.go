@@ -44,6 +44,7 @@ func (s *Store) Slow() bool { return s.disk.slow }
 func (m *diskMonitor) init(s *Store) {
 	m.s = s
 	s.rcfg.Health.InDoubt = m.inDoubt
+	s.rcfg.Health.LossyLink = s.cfg.LossyLink
 }
 
 // inDoubt implements replica.Health.InDoubt.

@@ -1,0 +1,123 @@
+package server
+
+import (
+	"testing"
+	"time"
+
+	"simulacrum/db/kv"
+	"simulacrum/sim/env"
+	"simulacrum/sim/network"
+)
+
+// newLossyWorld returns a world in which n1 leads r2 and has its lease. No election time-out passes
+// and no lease expires in less than ten seconds.
+func newLossyWorld(t *testing.T, epochLeases int64) *world {
+	w := newWorld(t, map[string]int64{
+		"lease.epoch": epochLeases, "liveness.expiry": int64(30 * time.Second), "raft.election.ticks": 20, "rpc.ping_timeout": int64(10 * time.Second),
+	}, nil)
+	w.lease(1, 2)
+	w.lease(2, 1)
+	w.writeWithin(time.Second, 5, "a")
+	return w
+}
+
+// stallLinks delays the messages from n1 to some peers, until each side sees signs of loss. To pings,
+// such a passing delay looks like retransmissions.
+func (w *world) stallLinks(peers ...string) {
+	stall := w.net.Degrade([]string{"n1"}, peers, network.LinkFault{Delay: 700 * time.Millisecond})
+	w.run(2 * time.Second)
+	stall.Heal()
+	w.run(2 * time.Second)
+	for _, peer := range peers {
+		if !w.node(1).server.rpc.Lossy(peer) {
+			w.tb.Fatalf("n1 sees no loss on its link to %s", peer)
+		}
+	}
+}
+
+func (w *world) dropAppendsToFollowers() {
+	for _, follower := range []kv.NodeID{2, 3} {
+		w.node(follower).proc.Machine().Intercept(env.MessagePrefix+"append", true).OnlyRange(2)
+	}
+}
+
+func TestLeaderWithLossyLinksAbdicates(t *testing.T) {
+	for name, test := range map[string]struct {
+		lossy        []string
+		isCommitLate bool
+		want         bool
+	}{
+		"lossy links and a late commit": {[]string{"n2", "n3"}, true, true},
+		"one good link":                 {[]string{"n2"}, true, false},
+		"timely commits":                {[]string{"n2", "n3"}, false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newLossyWorld(t, 1)
+			w.stallLinks(test.lossy...)
+			n1 := w.node(1).server
+			epoch, _ := n1.liveness.Self()
+			if test.isCommitLate {
+				w.dropAppendsToFollowers()
+			}
+			w.sendAt(1, &kv.PutRequest{Key: dialogueKey("a"), Value: []byte("v")})
+			w.run(2500 * time.Millisecond)
+			if steppedDown := !n1.Replica(2).IsLeader(); steppedDown != test.want {
+				t.Errorf("n1 has stepped down: %t", steppedDown)
+			}
+			if resigned := !n1.liveness.HoldsEpoch(epoch, n1.clock.Now()); resigned != test.want {
+				t.Errorf("n1 has resigned its epoch: %t", resigned)
+			}
+		})
+	}
+}
+
+func TestLossyLeaseholderIsNotOfferedLeadership(t *testing.T) {
+	for _, epochLeases := range []int64{0, 1} {
+		w := newLossyWorld(t, epochLeases)
+		w.stallLinks("n2", "n3")
+		next := w.node(2).server.Replica(2)
+		w.node(2).proc.Go("take over", func(env.Task) { next.TakeOver() })
+		w.run(2 * time.Second)
+		if !next.IsLeader() {
+			t.Errorf("lease.epoch = %d: n2 has returned the leadership", epochLeases)
+		}
+		if epochLeases == 1 {
+			w.writeWithin(5*time.Second, 5, "a") // n2 has contested the epoch
+		}
+	}
+}
+
+func TestLeadershipFollowsTransferOverLossyLink(t *testing.T) {
+	w := newLossyWorld(t, 0)
+	w.stallLinks("n2")
+	w.sendAt(1, &kv.TransferLeaseRequest{Key: dialogueKey("a"), Target: 2})
+	w.until(time.Second, "n2 does not lead", w.node(2).server.Replica(2).IsLeader)
+}
+
+// n2 is called to an election, although it lacks an entry that n3 has.
+func TestFollowerWithLongerLogWinsAfterCalledElection(t *testing.T) {
+	w := newLossyWorld(t, 1)
+	w.stallLinks("n2", "n3")
+	w.node(2).proc.Machine().Intercept(env.MessagePrefix+"append", true).OnlyRange(2)
+	w.writeWithin(time.Second, 1, "a")
+	w.node(2).proc.Go("take over", func(env.Task) { w.node(2).server.Replica(2).TakeOver() })
+	w.until(time.Second, "n3 does not lead", w.node(3).server.Replica(2).IsLeader)
+}
+
+// n1 has the longest log, and neither follower receives the other's requests for votes.
+func TestDeposedLeaderWithLossyLinksDefersCampaign(t *testing.T) {
+	w := newLossyWorld(t, 0)
+	w.stallLinks("n2", "n3")
+	w.dropAppendsToFollowers()
+	w.node(3).proc.Machine().Intercept(env.MessagePrefix+"vote", true).OnlyRange(2)
+	w.sendAt(1, &kv.PutRequest{Key: dialogueKey("a"), Value: []byte("v")})
+	leader := w.node(1).server.Replica(2)
+	w.until(5*time.Second, "n1 still leads", func() bool { return !leader.IsLeader() })
+	// Twice the election time-out is 20 s.
+	for range 5 {
+		w.stallLinks("n2", "n3")
+		if leader.IsLeader() {
+			t.Fatal("n1 leads again")
+		}
+	}
+}
