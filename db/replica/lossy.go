@@ -9,7 +9,7 @@ import (
 )
 
 // Over lossy links, enough heartbeats arrive to keep a node's leaderships and leases, while its writes
-// wait for retransmissions. Such a node gives up both. Each rule needs signs of loss on the links, since
+// wait for retransmissions. Such a node relinquishes both. That needs signs of loss on the links, since
 // slow commits alone may come from bulk data or from the followers' disks.
 
 // lossyCommitLimit is how long a leader with lossy links waits for the commit of an entry.
@@ -41,11 +41,12 @@ func (r *Replica) hasLossyLinks() bool {
 	return 2*lossy > voters
 }
 
-// abdicateIfLossy gives up the leadership and the lease if a commit is late and r has lossy links.
+// abdicateIfLossy relinquishes the leadership and the epoch if a commit is late and r has lossy links.
 func (r *Replica) abdicateIfLossy() {
 	a := &r.availability
 	if r.role != raft.StateLeader {
-		a.commit, a.lossy = commitWatch{}, false
+		a.commit = commitWatch{}
+		a.lossy = false
 		return
 	}
 	if a.commit.index <= r.hard.Commit {

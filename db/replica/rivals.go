@@ -14,7 +14,7 @@ import (
 // and then wait for an election time-out. So rivals are ranked, and the lower one withdraws.
 
 // noteRival handles another replica's request for votes during r's own campaign, or while that is
-// deferred. It runs before Raft sees the request.
+// deferred. It runs before Raft sees the request. With lossy links, r keeps deferring its campaign.
 func (r *Replica) noteRival(m *raftpb.Message) {
 	st := r.rn.BasicStatus()
 	isVote := m.Type == raftpb.MsgVote
@@ -62,5 +62,6 @@ func (r *Replica) campaignIfDeposed(previousTerm uint64) {
 	}
 }
 
-// isCalledElection reports whether a request for votes comes from a campaign without a pre-vote.
+// isCalledElection reports whether a request for votes comes from a campaign that MsgTimeoutNow has
+// started. Raft does not export the name of this context.
 func isCalledElection(m *raftpb.Message) bool { return string(m.Context) == "CampaignTransfer" }

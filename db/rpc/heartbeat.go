@@ -25,7 +25,7 @@ func (c *conn) arm(d time.Duration) {
 }
 
 // tick closes the connection if the peer has been silent for too long since the last ping or if
-// the connection is unused, and otherwise sends the next ping when it is due.
+// the connection is unused, and otherwise sends the next ping when it is due. A time-out may be a sign of loss.
 func (c *conn) tick() {
 	n := c.link.node
 	now := n.e.Mono()
@@ -89,7 +89,7 @@ func (c *conn) unused(now time.Duration) bool {
 	return true
 }
 
-// measure records the round trip and the clock offset that the answer to a ping shows.
+// measure records the round trip, the clock offset and the signs of loss that the answer to a ping shows.
 func (c *conn) measure(f *frame) {
 	if !c.waiting || f.id != c.pingID {
 		return

@@ -56,7 +56,8 @@ func (s *lossSigns) noteAnswer(sentAt, now time.Duration) {
 	}
 	s.steady++
 	if s.steady >= recoveryPings && now-s.jumpAt >= recoveryTime {
-		s.jumps, s.largeAt = 0, 0
+		s.jumps = 0
+		s.largeAt = 0
 	}
 }
 

@@ -48,3 +48,17 @@ func TestSignsOfLoss(t *testing.T) {
 		}
 	}
 }
+
+func TestTimeoutsBesideWorkingConnectionAreLoss(t *testing.T) {
+	for _, isCut := range []bool{false, true} {
+		w, a := coveredPair(t)
+		a.connTo(Raft).conn.(*end).silent, a.connTo(Default).conn.(*end).silent = true, true
+		w.cut["a>b"], w.cut["b>a"] = isCut, isCut
+		a.node.Send("b", noteKind, text("x"))
+		a.call("b", echoKind, "x", 100*time.Millisecond)
+		w.run(detectionBound)
+		if lossy := a.node.Lossy("b"); lossy == isCut {
+			t.Errorf("lossy is %t, and the link is cut: %t", lossy, isCut)
+		}
+	}
+}

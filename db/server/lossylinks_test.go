@@ -41,6 +41,12 @@ func (w *world) dropAppendsToFollowers() {
 	}
 }
 
+func (w *world) dropVotes() {
+	for _, n := range w.nodes[:replicas] {
+		n.proc.Machine().Intercept(env.MessagePrefix+"vote", true).OnlyRange(2)
+	}
+}
+
 func TestLeaderWithLossyLinksAbdicates(t *testing.T) {
 	for name, test := range map[string]struct {
 		lossy        []string
@@ -104,7 +110,7 @@ func TestFollowerWithLongerLogWinsAfterCalledElection(t *testing.T) {
 	w.until(time.Second, "n3 does not lead", w.node(3).server.Replica(2).IsLeader)
 }
 
-// n1 has the longest log, and neither follower receives the other's requests for votes.
+// n1 has the longest log, and n3 takes no part in elections.
 func TestDeposedLeaderWithLossyLinksDefersCampaign(t *testing.T) {
 	w := newLossyWorld(t, 0)
 	w.stallLinks("n2", "n3")
@@ -113,11 +119,29 @@ func TestDeposedLeaderWithLossyLinksDefersCampaign(t *testing.T) {
 	w.sendAt(1, &kv.PutRequest{Key: dialogueKey("a"), Value: []byte("v")})
 	leader := w.node(1).server.Replica(2)
 	w.until(5*time.Second, "n1 still leads", func() bool { return !leader.IsLeader() })
-	// Twice the election time-out is 20 s.
-	for range 5 {
-		w.stallLinks("n2", "n3")
-		if leader.IsLeader() {
-			t.Fatal("n1 leads again")
+	hasLed := false
+	w.node(1).proc.Go("watch", func(t env.Task) {
+		for t.Sleep(100*time.Millisecond) == nil {
+			hasLed = hasLed || leader.IsLeader()
 		}
+	})
+	// A deferred campaign begins after 30 s, and any other within 21 s.
+	for range 7 {
+		w.stallLinks("n2", "n3")
 	}
+	if hasLed {
+		t.Error("n1 has led again")
+	}
+}
+
+// Without votes, there is no next leader that could contest the epoch.
+func TestLeaderWithLossyLinksResignsEpoch(t *testing.T) {
+	w := newLossyWorld(t, 1)
+	w.stallLinks("n2", "n3")
+	w.dropAppendsToFollowers()
+	w.dropVotes()
+	n1 := w.node(1).server
+	epoch, _ := n1.liveness.Self()
+	w.sendAt(1, &kv.PutRequest{Key: dialogueKey("a"), Value: []byte("v")})
+	w.until(2*time.Second, "n1 holds its epoch", func() bool { return !n1.liveness.HoldsEpoch(epoch, n1.clock.Now()) })
 }

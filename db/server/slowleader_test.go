@@ -62,9 +62,7 @@ func TestAbdicatingLeaderIsSilentAfterReset(t *testing.T) {
 	w.lease(2, 1)
 	w.writeWithin(time.Second, 5, "a")
 	w.dropAppendsToFollowers()
-	for _, n := range w.nodes[:replicas] {
-		n.proc.Machine().Intercept(env.MessagePrefix+"vote", true).OnlyRange(2) // or n1 would be replaced at once
-	}
+	w.dropVotes() // or n1 would be replaced at once
 	w.sendAt(1, &kv.PutRequest{Key: dialogueKey("a"), Value: []byte("v")})
 	w.run(9 * time.Second) // the lease has ended, and an election time-out has passed since
 	leader := w.node(1).server.Replica(2)
