@@ -56,5 +56,5 @@ func (s *Server) appendRoundTrips(trips []roundTrip) []roundTrip {
 	return trips
 }
 
-// hasLossyLink reports whether the link to a node seems to lose many messages.
-func (s *Server) hasLossyLink(to kv.NodeID) bool { return s.rpc.Lossy(s.peers.address(to)) }
+// Lossy implements store.Links.
+func (tr *transport) Lossy(to kv.NodeID) bool { return tr.rpc.Lossy(tr.peers.address(to)) }

@@ -44,7 +44,9 @@ func (s *Store) Slow() bool { return s.disk.slow }
 func (m *diskMonitor) init(s *Store) {
 	m.s = s
 	s.rcfg.Health.InDoubt = m.inDoubt
-	s.rcfg.Health.LossyLink = s.cfg.LossyLink
+	if s.cfg.Links != nil {
+		s.rcfg.Health.LossyLink = s.cfg.Links.Lossy
+	}
 }
 
 // inDoubt implements replica.Health.InDoubt.
