@@ -44,10 +44,9 @@ type txn struct {
 	catStart     schema.Mark     // state of cat before this transaction changed it
 	lease        leaseState
 	floating     floatingState
-	claim        *lease.Claim     // exclusive claim for a schema change, or nil
-	editsSchema  bool             // this attempt may have written to the catalog, if only statistics or settings
-	usedVersions []plan.Version   // for a SchemaObserver
-	madeTables   []*catalog.Table // for a TableObserver
+	claim        *lease.Claim   // exclusive claim for a schema change, or nil
+	editsSchema  bool           // this attempt may have written to the catalog, if only statistics or settings
+	usedVersions []plan.Version // for a SchemaObserver
 
 	deferred exec.DeferredChecks // use Conn.deferredChecks
 
@@ -66,8 +65,9 @@ type effects struct {
 	finalization *finalization // or nil
 	awaitedJob   int64         // the job that the client waits for, or 0
 	changes      []admin.Change
-	madeVersions []plan.Version // for a SchemaObserver
-	backfills    []plan.Version // for a TableObserver
+	madeVersions []plan.Version   // for a SchemaObserver
+	madeTables   []*catalog.Table // for a TableObserver
+	backfills    []plan.Version   // for a TableObserver
 	// createdTemporary is set if the transaction created the session's first temporary object.
 	createdTemporary bool
 	dropOnCommit     []tree.TableName
