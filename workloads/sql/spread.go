@@ -19,6 +19,8 @@ type spread struct {
 	wrongOps    []int
 	wrongCases  []repro.Case
 	hasAccounts bool // a repeated Setup need not create them again
+	loaded      int  // accounts that are known to exist
+	loadBatch   int  // accounts that one transaction inserts
 }
 
 // Accounts of spread.
@@ -26,6 +28,7 @@ const (
 	spreadAccounts = 240
 	spreadGroups   = 8
 	spreadAmount   = 100
+	minLoadBatch   = 15
 )
 
 // knownAnswers is the name of the check.
@@ -39,31 +42,55 @@ const (
 )
 
 func newDistributed(b *driver.Base) *spread {
-	w := &spread{random: newQueries(b)}
+	w := &spread{random: newQueries(b), loadBatch: spreadAccounts}
 	w.regionalPercent = 25 // a primary region would attract all leases of the accounts
 	return w
 }
 
-func accountsSetup() []string {
-	return []string{
-		"SET CLUSTER SETTING sql.defaults.distsql = 'always'",
-		"DROP TABLE IF EXISTS accounts",
-		"CREATE TABLE accounts (id INT PRIMARY KEY, grp INT NOT NULL, amount INT NOT NULL, INDEX by_group (grp) STORING (amount))",
-		fmt.Sprintf("INSERT INTO accounts SELECT i, i %% %d, %d FROM generate_series(0, %d) AS g(i)", spreadGroups, spreadAmount, spreadAccounts-1),
-		"ALTER TABLE accounts SPLIT AT VALUES (80), (160)",
-	}
+// The statements around the inserts of the accounts.
+const (
+	distributeAlways = "SET CLUSTER SETTING sql.defaults.distsql = 'always'"
+	createAccounts   = "CREATE TABLE IF NOT EXISTS accounts (id INT PRIMARY KEY, grp INT NOT NULL, amount INT NOT NULL, INDEX by_group (grp) STORING (amount))"
+	splitAccounts    = "ALTER TABLE accounts SPLIT AT VALUES (80), (160)"
+)
+
+// insertAccounts returns a statement that adds the missing accounts of the IDs [from, to).
+func insertAccounts(from, to int) string {
+	return fmt.Sprintf("INSERT INTO accounts SELECT i, i %% %d, %d FROM generate_series(%d, %d) AS g(i) ON CONFLICT DO NOTHING",
+		spreadGroups, spreadAmount, from, to-1)
 }
 
 // Setup creates the accounts, and leaves the first generated schema to Once. Far from the catalog's
 // leaseholder that schema can take longer than all faults, which would then meet no query.
 func (w *spread) Setup(t env.Task, c *driver.Client) error {
 	if !w.hasAccounts {
-		if err := w.ExecSetup(t, c, accountsSetup()); err != nil {
+		if err := w.loadAccounts(t, c); err != nil {
 			return err
 		}
 		w.hasAccounts = true
 	}
 	return w.prepareDatabase(t, c)
+}
+
+// loadAccounts inserts the accounts that earlier calls have not. It uses smaller transactions after a
+// failure: with some knobs, one for all rows is always aborted or exceeds the client's time-out.
+func (w *spread) loadAccounts(t env.Task, c *driver.Client) error {
+	if err := w.ExecSetup(t, c, []string{distributeAlways}); err != nil {
+		return err
+	}
+	for w.loaded < spreadAccounts {
+		end := min(w.loaded+w.loadBatch, spreadAccounts)
+		statements := []string{insertAccounts(w.loaded, end)}
+		if w.loaded == 0 {
+			statements = slices.Insert(statements, 0, createAccounts)
+		}
+		if err := w.ExecSetup(t, c, statements); err != nil {
+			w.loadBatch = max(w.loadBatch/4, minLoadBatch)
+			return err
+		}
+		w.loaded = end
+	}
+	return w.ExecSetup(t, c, []string{splitAccounts})
 }
 
 // knownQueries returns the queries whose results no transfer changes.
@@ -126,8 +153,9 @@ func (w *spread) Once(t env.Task, c *driver.Client) driver.Outcome {
 		w.wrong = append(w.wrong, fmt.Sprintf("op %d of %s at %s: %s gave %q, and must give %q", out.Op.ID, c.Name(), out.Op.TS, q.SQL, got, q.Lines))
 		w.wrongOps = append(w.wrongOps, out.Op.ID)
 		w.wrongCases = append(w.wrongCases, repro.Case{Check: knownAnswers, Gateway: out.Op.Gateway, Kind: repro.KindKnownAnswer,
-			Setups: [][]string{append(accountsSetup(), "ALTER TABLE accounts SCATTER", "SET distsql = always")},
-			Probe:  q})
+			Setups: [][]string{{distributeAlways, createAccounts, insertAccounts(0, spreadAccounts), splitAccounts,
+				"ALTER TABLE accounts SCATTER", "SET distsql = always"}},
+			Probe: q})
 	}
 	return out
 }
