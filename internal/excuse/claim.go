@@ -147,8 +147,14 @@ func (e *evidence) explainsRestart(c Claim) bool {
 	return slices.ContainsFunc(e.Events, func(v Event) bool { return !v.Routine && v.touches(c, after) })
 }
 
+// explainsDiskError reports whether a fault of a disk can have caused a claim. A leaseholder learns
+// by gossip that another replica has space again, so its refusals can outlast the fault.
 func (e *evidence) explainsDiskError(c Claim) bool {
-	return slices.ContainsFunc(e.Events, func(v Event) bool { return v.Disk && v.touches(c, 0) })
+	var after time.Duration
+	if strings.Contains(c.Message, "too few replicas") {
+		after = e.Failover
+	}
+	return slices.ContainsFunc(e.Events, func(v Event) bool { return v.Disk && v.touches(c, after) })
 }
 
 // ttlMargin covers the clock offsets between a transaction's gateway and the node that collects garbage.

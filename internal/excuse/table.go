@@ -192,8 +192,8 @@ var table = [numExcuses]entry{
 	},
 	DiskError: {
 		name: "disk error", codes: []string{"53100"},
-		reason:   "a query cannot continue without its temporary file",
-		needs:    "a failing or full disk during the operation",
+		reason:   "a query cannot continue without its temporary file, nor a write without space on a quorum",
+		needs:    "a failing or full disk during the operation, or at most a failover before a range refused it",
 		explains: (*evidence).explainsDiskError,
 	},
 	ExpiredSnapshot: {

@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/db/kv"
 	"simulacrum/sim/space"
 )
 
@@ -122,6 +123,7 @@ func TestClaimsNeedEvidence(t *testing.T) {
 	message := func(text string) setup { return func(x *trial) { x.claim.Message = text } }
 	lockTimeout := func(d time.Duration) setup { return func(x *trial) { x.claim.LockTimeout = d } }
 	overloaded := message("call to n1, not sent: peer is overloaded")
+	refusedByRange := message(kv.DiskFullError(1).Message)
 	crowd := func(x *trial) { x.run.FillsGateway = true }
 	victim := waiter("a", "b", 1000, 1100)
 	var tested []Excuse
@@ -171,7 +173,8 @@ func TestClaimsNeedEvidence(t *testing.T) {
 			list{func(x *trial) { x.claim.To += int64(time.Minute) }, func(x *trial) { x.run.Skewed = true }},
 			list{nothing, func(x *trial) { x.claim.To += int64(50 * time.Second) }}},
 		{ConnectionLimit, "08001", nothing, list{all(overloaded, crowd)}, list{overloaded, crowd}},
-		{DiskError, "53100", nothing, list{event(Event{To: 1000, Disk: true})}, list{event(Event{To: 1000}), event(Event{To: 700, Disk: true})}},
+		{DiskError, "53100", nothing, list{event(Event{To: 1000, Disk: true}), all(refusedByRange, event(Event{To: 950, Disk: true}))},
+			list{event(Event{To: 1000}), event(Event{To: 950, Disk: true}), all(refusedByRange, event(Event{To: 850, Disk: true}))}},
 	} {
 		tested = append(tested, c.Excuse)
 		judge := func(s setup) checker.Verdict {
