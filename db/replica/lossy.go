@@ -45,8 +45,6 @@ func (r *Replica) hasLossyLinks() bool {
 func (r *Replica) abdicateIfLossy() {
 	a := &r.availability
 	if r.role != raft.StateLeader {
-		a.commit = commitWatch{}
-		a.lossy = false
 		return
 	}
 	if a.commit.index <= r.hard.Commit {

@@ -114,6 +114,15 @@ func (r *Replica) isAbdicating() bool {
 	return r.availability.lossy || r.availability.leaseless > max(set.ElectionTicks, int(set.LeaseDuration/set.Tick))
 }
 
+// endAbdication resets the reasons to abdicate. r may be elected again before its next tick, because
+// only it has all entries. It must then get the time to send them.
+func (r *Replica) endAbdication() {
+	a := &r.availability
+	a.leaseless = 0
+	a.commit = commitWatch{}
+	a.lossy = false
+}
+
 // stepDown transfers the leadership to a voter with the longest log.
 func (r *Replica) stepDown() {
 	r.wake(true)

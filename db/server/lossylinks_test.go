@@ -145,3 +145,18 @@ func TestLeaderWithLossyLinksResignsEpoch(t *testing.T) {
 	w.sendAt(1, &kv.PutRequest{Key: dialogueKey("a"), Value: []byte("v")})
 	w.until(2*time.Second, "n1 holds its epoch", func() bool { return !n1.liveness.HoldsEpoch(epoch, n1.clock.Now()) })
 }
+
+// n1 is elected again at once, because n3 takes no part in elections and n2 lacks an entry.
+func TestAbdicationEndsWithItsTerm(t *testing.T) {
+	w := newWorld(t, map[string]int64{"lease.epoch": 0, "lease.duration": int64(2 * time.Second), "raft.election.ticks": 10}, nil)
+	w.lease(2, 1)
+	w.writeWithin(time.Second, 5, "a")
+	w.node(3).proc.Machine().Intercept(env.MessagePrefix+"vote", true).OnlyRange(2)
+	w.node(3).proc.Machine().Intercept(env.MessagePrefix+"append", true).OnlyRange(2)
+	appends := w.node(2).proc.Machine().Intercept(env.MessagePrefix+"append", true)
+	appends.OnlyRange(2)
+	w.sendAt(1, &kv.PutRequest{Key: dialogueKey("a"), Value: []byte("v")})
+	w.run(15 * time.Second)
+	appends.Heal()
+	w.writeWithin(2*failoverLimit, 5, "a")
+}
