@@ -14,7 +14,6 @@ var insertedRange = regexp.MustCompile(`generate_series\((\d+), (\d+)\)`)
 
 // slowDatabase fails each insert of more than 20 rows, and every third statement.
 type slowDatabase struct {
-	driver.KV
 	driver.Txns
 	statements int
 	rows       map[int]bool
