@@ -38,6 +38,8 @@ type Request struct {
 	// Moot, unless nil, is called while the request waits for a lock. It returns a response if the
 	// request can complete without the lock.
 	Moot func() *kv.BatchResponse
+
+	refreshes bool // the batch validates earlier reads
 }
 
 // LockSpan says which locks of others, in a span, a request cannot pass.
@@ -68,8 +70,8 @@ func (r *Request) Set(ba *kv.BatchRequest, now hlc.Timestamp) {
 	}
 }
 
-// add notes what one request claims. Those that concern a transaction's record claim
-// the record, and not its anchor, which is a key like others.
+// add appends the latches and lock spans of one request. A request for a transaction's record
+// latches the record, not its anchor key.
 func (r *Request) add(q kv.Request) {
 	s := q.Span()
 	access := Read
@@ -95,9 +97,9 @@ func (r *Request) add(q kv.Request) {
 	case *kv.QueryWaitersRequest:
 		return
 	case *kv.RefreshRequest, *kv.RefreshRangeRequest:
-		// It looks no further than its transaction's timestamp, and does not wait for others'
-		// transactions: to begin anew is better. But those that are over, or abandoned, are no
-		// reason for that.
+		// A refresh has no uncertainty interval. It fails instead of waiting for a lock, unless
+		// the holder has finished, is abandoned or has to yield.
+		r.refreshes = true
 		if r.WaitPolicy = kv.WaitError; r.Txn != nil {
 			r.ReadTS = r.Txn.ReadTS
 		}

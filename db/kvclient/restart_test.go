@@ -66,3 +66,47 @@ func TestStarvingTransactionDoesNotCondenseItsReads(t *testing.T) {
 		t.Errorf("%d attempts, want three with condensed reads and one without", n)
 	}
 }
+
+// A read pushes the writers that it outranks. If its refresh did not, a transaction of high priority
+// and a writer that it keeps pushing could fail each other's refreshes for ever.
+func TestRefreshPushesWritersThatItOutranks(t *testing.T) {
+	const normal = kv.MaxPriority / 2
+	for _, c := range []struct {
+		reader, writer int32
+		commits        bool
+	}{
+		{kv.MaxPriority, normal, true},
+		{normal, kv.MinPriority, true},
+		{normal, normal, false},
+		{normal, kv.MaxPriority, false},
+	} {
+		sqltest.New(t, 1).Do(func(task env.Task, _ env.Env, db *kv.DB) error {
+			reader, err := db.Begin(task, kv.TxnOptions{Priority: c.reader})
+			if err != nil {
+				return err
+			}
+			writer, err := db.Begin(task, kv.TxnOptions{})
+			if err != nil {
+				return err
+			}
+			writer.SetPriority(c.writer) // the options cannot name the lowest priority
+			if _, err := reader.Batch(task, kv.Header{}, &kv.ScanRequest{Key: leafKey("a"), EndKey: leafKey("b")}); err != nil {
+				return err
+			}
+			if err := writer.Put(task, leafKey("a1"), []byte("x")); err != nil {
+				return err
+			}
+			// The closed timestamp passes the insert, so the reader has to commit above it.
+			if err := task.Sleep(4 * time.Second); err != nil {
+				return err
+			}
+			if err := reader.Put(task, leafKey("c"), []byte("x")); err != nil {
+				return err
+			}
+			if err := reader.Commit(task); (err == nil) != c.commits {
+				t.Errorf("%+v: the reader's commit returned %v", c, err)
+			}
+			return writer.Commit(task)
+		})
+	}
+}
