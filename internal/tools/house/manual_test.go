@@ -66,12 +66,16 @@ func TestNamedPages(t *testing.T) {
 	}
 }
 
-var namedPage = regexp.MustCompile(`(docs/[\w/-]+\.md|docs/decisions/\w+)(?:#([\w-]+))?`)
+var (
+	namedPage  = regexp.MustCompile(`(docs/[\w/-]+\.md|docs/decisions/\w+)(?:#([\w-]+))?`)
+	webAddress = regexp.MustCompile(`https://[^\s)]+`)
+)
 
-// missingPages returns the pages and headings below docs that text names and root lacks.
+// missingPages returns the pages and headings below docs that text names and root lacks. Web
+// addresses name the pages of other projects.
 func missingPages(root fs.FS, text string) []string {
 	var missing []string
-	for _, m := range namedPage.FindAllStringSubmatch(text, -1) {
+	for _, m := range namedPage.FindAllStringSubmatch(webAddress.ReplaceAllString(text, ""), -1) {
 		page, err := fs.ReadFile(root, m[1])
 		if err != nil || m[2] != "" && !hasHeading(string(page), m[2]) {
 			missing = append(missing, m[0])
@@ -83,7 +87,7 @@ func missingPages(root fs.FS, text string) []string {
 func TestMissingPages(t *testing.T) {
 	// The names are split so that TestNamedPages does not find them in this file.
 	want := []string{"docs/" + "gone.md", "docs/" + "decisions/65", "docs/sql.md" + "#gone"}
-	got := missingPages(os.DirFS("../../.."), "see docs/sql.md, docs/sql.md#limits, "+strings.Join(want, " and "))
+	got := missingPages(os.DirFS("../../.."), "see https://example.com/docs/design.md, docs/sql.md, docs/sql.md#limits, "+strings.Join(want, " and "))
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
