@@ -27,29 +27,42 @@ func (m Model) breaks(l LinkFault) bool {
 	return l.hopeless() || exceeds(m.Election) || l.Loss+l.Corrupt > 0 && exceeds(m.PingTimeout)
 }
 
-// deadBySum returns the links that several degradations make useless together.
+// deadBySum returns the links that degradations make useless together, or because of their length.
 func (m Model) deadBySum(in []*force) (dead []cut) {
 	in = slices.DeleteFunc(slices.Clone(in), func(x *force) bool { return x.Kind != Degrade })
-	if len(in) < 2 {
+	if len(in) == 0 || len(in) == 1 && in[0].Link.Reorder < frequentReordering {
 		return nil
 	}
-	all := m.Topology.everyone()
+	all := slices.Concat(m.Topology.All(), m.Topology.Applications, m.Topology.Clients)
 	for _, a := range all {
 		for _, b := range all {
 			var sum LinkFault
 			for _, x := range in {
-				if isDead(m.degradedLinks(x), a, b) {
+				if isDead(m.degradedLinks(x), a.Name, b.Name) {
 					sum.Delay += x.Link.Delay + x.Link.Jitter
 					sum.Loss += x.Link.Loss
 					sum.Corrupt += x.Link.Corrupt
+					sum.Reorder += x.Link.Reorder
 				}
 			}
-			if a != b && m.breaks(sum) {
-				dead = append(dead, cut{[]string{a}, []string{b}})
+			if a.Name != b.Name && (m.breaks(sum) || m.breaksByReordering(sum, a.Region, b.Region)) {
+				dead = append(dead, cut{[]string{a.Name}, []string{b.Name}})
 			}
 		}
 	}
 	return dead
+}
+
+// frequentReordering is the share of late frames, in ppm, from which they delay a whole connection.
+const frequentReordering = 100_000
+
+// breaksByReordering reports whether late frames make the link between two regions too slow for
+// elections. A reordered frame is late by up to two round trips, and later frames wait for it.
+func (m Model) breaksByReordering(l LinkFault, a, b string) bool {
+	if l.Reorder < frequentReordering || m.Election == 0 || m.RoundTrip == nil {
+		return false
+	}
+	return l.Delay+l.Jitter+2*m.RoundTrip(a, b) >= m.Election/4
 }
 
 // delaysNodes reports whether a link between two nodes is degraded at all, since any delay may add up.

@@ -26,3 +26,27 @@ func TestWhichDegradationsBreakALink(t *testing.T) {
 		}
 	}
 }
+
+func TestReorderingDelaysLongLinks(t *testing.T) {
+	for _, c := range []struct {
+		fault     string
+		election  time.Duration
+		near, far bool // whether n1 is connected to n2, and to n3
+	}{
+		{"reorder=50%", 2 * time.Second, true, true},
+		{"reorder=50% delay=250ms", 2 * time.Second, true, false},
+		{"reorder=50%", 800 * time.Millisecond, true, false},
+		{"reorder=50%", 200 * time.Millisecond, false, false},
+		{"reorder=5%", 200 * time.Millisecond, true, true},
+		{"reorder=50% delay=400ms", 0, true, true},
+	} {
+		p, err := ParsePlan("at T+1s degrade all " + c.fault)
+		if err != nil {
+			t.Fatal(err)
+		}
+		during := p.Health(Model{Topology: threeRegions, RoundTrip: distances, End: time.Minute, Election: c.election})[1]
+		if near, far := during.Connected("n1", "n2"), during.Connected("n1", "n3"); near != c.near || far != c.far {
+			t.Errorf("%+v: the near link works: %t, the far one: %t", c, near, far)
+		}
+	}
+}
