@@ -55,6 +55,8 @@ type allocRange struct {
 	load   placement.Load
 	origin []gateway
 	held   []heldFor // and who had it
+	// failChange, unless nil, can fail a change of replicas before its first step.
+	failChange func() *kv.Error
 }
 
 const (
@@ -348,6 +350,11 @@ func (s *allocStore) change(t env.Task, r *allocRange, q *kv.AdminChangeReplicas
 	}
 	if r.desc.Generation != q.Generation {
 		return kv.Errorf(kv.ConditionFailed, "generation %d, not %d", r.desc.Generation, q.Generation)
+	}
+	if r.failChange != nil {
+		if err := r.failChange(); err != nil {
+			return err
+		}
 	}
 	learners := slices.Clone(r.desc.Replicas)
 	learners = slices.DeleteFunc(learners, func(d kv.ReplicaDescriptor) bool { return d.Type == kv.Learner })

@@ -120,12 +120,25 @@ type refusal struct {
 // refusedFor is for how long such a store is not asked again.
 const refusedFor = 5 * time.Second
 
-// noteRefusal keeps the targets of a decision that failed from being asked again at once.
-func (a *allocator) noteRefusal(d placement.Decision) {
+// noteRefusal keeps the targets of a failed decision from being asked again at once. It ignores a
+// failure that the range itself has caused, which would otherwise delay the repairs of all ranges.
+func (a *allocator) noteRefusal(d placement.Decision, err *kv.Error) {
+	if isRangeChanged(err) {
+		return
+	}
 	for _, ch := range d.Changes {
 		if ch.From == placement.None {
 			a.refused = append(a.refused, refusal{ch.Store, a.p.Mono() + refusedFor})
 		}
 	}
 	a.seen = nil
+}
+
+// isRangeChanged reports whether a change of replicas failed because the range's descriptor or lease
+// had changed, as after a split.
+func isRangeChanged(err *kv.Error) bool {
+	if err.Ambiguous() && err.Cause != nil {
+		err = err.Cause
+	}
+	return err.Kind == kv.ConditionFailed || err.Kind == kv.NotLeaseholder
 }

@@ -123,7 +123,7 @@ func (w *replicateWork) process(t env.Task, id kv.RangeID) (verdict, error) {
 	}
 	t.SetDeadline(w.p.Mono() + replicatePatience + copyTime(w.p, r.Size*int64(len(d.Changes))))
 	if err := w.carryOut(t, &r, d, w.plan(&r, d)); err != nil {
-		w.noteRefusal(d)
+		w.noteRefusal(d, err)
 		return failed, err
 	}
 	w.mark(d)
