@@ -81,8 +81,20 @@ func (m *scenarioMaker) baseScenario(workload string) tomlTable {
 		return withKey(file, []string{"program", "module"}, m.guestModule())
 	case "pgbench":
 		return decodeTable(smallCluster + "isolation = \"read-committed\"\n[workload]\nname = \"pgbench\"\n" + debitScripts)
+	case "waits":
+		return decodeTable(smallCluster + "workload.name = \"waits\"\nchecks.invariants = false\n")
 	}
 	return decodeTable(smallCluster + fmt.Sprintf("workload.name = %q\n", workload))
+}
+
+// Only soak runs draw most workloads, so a new one could break them unnoticed.
+func TestEveryWorkloadHasABaseScenario(t *testing.T) {
+	maker := newScenarioMaker(t)
+	for _, workload := range workloads.Names() {
+		if _, err := maker.keys(maker.baseScenario(workload)); err != nil {
+			t.Errorf("%s: %v", workload, err)
+		}
+	}
 }
 
 // subTable returns a table, or the first of a list of tables.
