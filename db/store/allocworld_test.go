@@ -55,7 +55,7 @@ type allocRange struct {
 	load   placement.Load
 	origin []gateway
 	held   []heldFor // and who had it
-	// failChange, unless nil, can fail a change of replicas before its first step.
+	// failChange returns the error with which a change of replicas fails, or nil. It is optional.
 	failChange func() *kv.Error
 }
 
