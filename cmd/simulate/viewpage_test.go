@@ -28,10 +28,14 @@ func testViewInBrowser(t *testing.T) {
 
 			p.click(`$("play")`)
 			p.await(fmt.Sprintf(`moment.event > %d`, browser.Eval[int](p.ctx, t, `moment.event`)))
+			// The drag alone can reach the violation. Only a new list shows that the page has handled the drop.
+			p.run(`window.oldCause = $("chain").firstChild`)
 			p.dragTo(`run.violations[0].at`)
-			p.await(`!playing && moment.event == run.violations[0].event && $("chain").querySelectorAll(".item").length > 2`)
+			p.await(`!oldCause.isConnected && ` + atRest)
+			p.await(`moment.event == run.violations[0].event && $("chain").querySelectorAll(".item").length > 2`)
 			p.click(`$("chain").children[2]`)
-			p.await(`$("event").innerText == "event " + $("chain").children[2].dataset.event && exact?.key == stateKey()`)
+			p.await(`$("event").innerText == "event " + $("chain").children[2].dataset.event && ` + atRest)
+			p.checkLateCausesKeepPlayhead()
 			p.click(fmt.Sprintf(`document.getElementsByName(%q)[0]`, c.tab))
 			p.await(fmt.Sprintf(`$("table").innerText.includes(%q)`, c.state))
 			if browser.Eval[bool](p.ctx, t, `run.database`) {
@@ -55,6 +59,34 @@ func testViewInBrowser(t *testing.T) {
 	}
 }
 
+// atRest is true once the page shows the exact state of a moment, and loads no other.
+const atRest = `!playing && !loading && exact?.key == stateKey()`
+
+// checkLateCausesKeepPlayhead delays a chain of causes until the user has moved on. It starts and
+// ends at the third event of the violation's chain.
+func (p viewPage) checkLateCausesKeepPlayhead() {
+	p.t.Helper()
+	const chosen = `$("chain").children[2]`
+	// Without a speed, playback cannot reach the end of the run and stop there.
+	p.run(`$("speed").selectedIndex = -1`)
+	for _, c := range []struct{ move, kept string }{
+		{`$("play")`, `playing`},
+		{chosen, `moment.event == ` + chosen + `.dataset.event`},
+	} {
+		p.run(`const plain = fetch, released = new Promise((resolve) => { window.release = resolve; });
+			window.fetch = (...request) => released.then(() => plain(...request));
+			window.shown = false;
+			showViolation(run.violations[0]).then(() => { shown = true; });
+			window.fetch = plain`)
+		p.click(c.move)
+		p.run(`release()`)
+		p.await(`shown && (playing || ` + atRest + `)`)
+		if !browser.Eval[bool](p.ctx, p.t, c.kept) {
+			p.t.Fatalf("after a click on %s, a late chain of causes moved the playhead", c.move)
+		}
+	}
+}
+
 // viewPage operates the viewer with the mouse. Its methods take JavaScript expressions.
 type viewPage struct {
 	ctx context.Context
@@ -66,6 +98,11 @@ func (p viewPage) do(steps ...chromedp.Action[chromedp.Void]) {
 	if err := chromedp.Do(p.ctx, steps...); err != nil {
 		p.t.Fatal(err)
 	}
+}
+
+func (p viewPage) run(statements string) {
+	p.t.Helper()
+	browser.Eval[bool](p.ctx, p.t, `{ `+statements+`; true }`)
 }
 
 func (p viewPage) await(condition string) {

@@ -4,6 +4,7 @@ const filter = { machine: "", range: 0, routine: false };
 const sideTabs = new Tabs($("side"), renderSide), stateTabs = new Tabs($("state"), renderState);
 let run, timeline, traffic;
 let time = 0, playing = false;
+let moves = 0; // counts seeks and starts of playback, so that a late response does not undo one
 let moment = null; // from the recording, at or shortly before time
 let exact = null; // from a replay; it is current if its key is stateKey()
 
@@ -73,6 +74,7 @@ function nameStateTabs() {
 
 // seek pauses at {at}, {event} or {step}.
 function seek(query) {
+  moves++;
   playing = false;
   time = query.at ?? time;
   if (moment) renderTime();
@@ -84,6 +86,7 @@ function setPlaying(on) {
   if (on === playing) return;
   if (!on) return seek({ at: time });
   if (time >= run.end) time = 0;
+  moves++;
   playing = true;
   let last, loaded = -Infinity;
   cancelAnimationFrame(animation);

@@ -75,15 +75,17 @@ function renderState() {
   }
 }
 
-// showCauses moves to the last event of a chain and lists the chain. heading returns the elements above it.
+// showCauses lists a chain and moves to its last event, unless the user has moved since the request.
+// heading returns the elements above the list.
 let chainQuery = null;
 async function showCauses(query, heading) {
+  const movesAtRequest = moves;
   const chain = await loadChain(query);
   if (!chain) return;
   $("subject").replaceChildren(...heading(chain), make("h3", "", "Chain of causes, latest first"));
   sideTabs.select("Causes");
   $("subject").parentNode.scrollTop = 0;
-  await seek({ event: chain.events[0].event });
+  if (moves === movesAtRequest) await seek({ event: chain.events[0].event });
 }
 
 // loadChain fills the list of causes. It returns null if a later call has overtaken it.
