@@ -46,12 +46,14 @@ var epilogue = request{messages: []pgproto3.FrontendMessage{
 	&pgproto3.Sync{},
 	&pgproto3.Query{String: "ROLLBACK"},
 	&pgproto3.Query{String: "DISCARD ALL"},
-	&pgproto3.Query{String: "WITH d AS (DELETE FROM t RETURNING *) SELECT array_agg(d ORDER BY d), nextval('ids'), setval('ids', 1), '" + endMarker + "' FROM d"},
+	&pgproto3.Query{String: "SELECT array_agg(t ORDER BY t), nextval('ids'), setval('ids', 1) FROM t"},
+	// DELETE would leave dead rows, which each copy of the database vacuums at another time.
+	&pgproto3.Query{String: "TRUNCATE t; SELECT '" + endMarker + "'"},
 }}
 
 // restore does the work of the epilogue after a conversation that did not reach it.
 const restore = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid();
-	DELETE FROM t; SELECT setval('ids', 1)`
+	TRUNCATE t; SELECT setval('ids', 1)`
 
 // play returns all messages that the server sends in a conversation.
 func (r *route) play(c conversation) (seen []string, err error) {
@@ -206,6 +208,22 @@ func TestTransparent(t *testing.T) {
 	requireEqual(t, conversation{{messages: []pgproto3.FrontendMessage{indirect}}}, direct, proxied[:2])
 	soak.QuickChecks(t, 30)
 	rapid.Check(t, func(t *rapid.T) { requireEqual(t, conversations.Draw(t, "conversation"), direct, proxied) })
+}
+
+// The routes can be compared only if earlier conversations leave no trace. The order in which the
+// deferred constraint and the trigger fire depends on whether an updated row fits on its page.
+func TestConversationsAreIndependent(t *testing.T) {
+	template := newTemplate(t, conversationSchema)
+	direct := &route{name: "direct", connect: func() (*pgconn.PgConn, error) { return template.Connect(t.Context(), template.Database(), nil) }}
+	const sql = "INSERT INTO t VALUES (2), (2); UPDATE t SET datname = repeat('x', 1500)"
+	update := conversation{{messages: []pgproto3.FrontendMessage{&pgproto3.Query{String: sql}}}}
+	want, err := direct.play(update)
+	check(t, err)
+	for range 10 {
+		if difference := direct.difference(update, want); difference != "" {
+			t.Fatal(difference)
+		}
+	}
 }
 
 func execute(sql string) []pgproto3.FrontendMessage {
