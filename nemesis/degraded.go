@@ -23,11 +23,15 @@ func (m Model) degradedLinks(x *force) []cut {
 // delays. A leader cannot keep its followers if a round trip takes half an election time-out. On a
 // link with losses, neither can a connection last, since a ping that is sent again takes two round trips.
 func (m Model) breaks(l LinkFault) bool {
-	exceeds := func(timeout time.Duration) bool { return timeout > 0 && l.Delay+l.Jitter >= timeout/4 }
-	return l.hopeless() || exceeds(m.Election) || l.Loss+l.Corrupt > 0 && exceeds(m.PingTimeout)
+	delay := l.Delay + l.Jitter
+	return l.hopeless() || isTooSlow(delay, m.Election) || l.Loss+l.Corrupt > 0 && isTooSlow(delay, m.PingTimeout)
 }
 
-// deadBySum returns the links that degradations make useless together, or because of their length.
+// isTooSlow reports whether a delay in both directions takes half of a time-out, if that is set.
+func isTooSlow(delay, timeout time.Duration) bool { return timeout > 0 && delay >= timeout/4 }
+
+// deadBySum returns the links that several degradations make useless together, and those whose
+// round trip is too long for frequent reordering.
 func (m Model) deadBySum(in []*force) (dead []cut) {
 	in = slices.DeleteFunc(slices.Clone(in), func(x *force) bool { return x.Kind != Degrade })
 	if len(in) == 0 || len(in) == 1 && in[0].Link.Reorder < frequentReordering {
@@ -59,10 +63,10 @@ const frequentReordering = 100_000
 // breaksByReordering reports whether late frames make the link between two regions too slow for
 // elections. A reordered frame is late by up to two round trips, and later frames wait for it.
 func (m Model) breaksByReordering(l LinkFault, a, b string) bool {
-	if l.Reorder < frequentReordering || m.Election == 0 || m.RoundTrip == nil {
+	if l.Reorder < frequentReordering || m.RoundTrip == nil {
 		return false
 	}
-	return l.Delay+l.Jitter+2*m.RoundTrip(a, b) >= m.Election/4
+	return isTooSlow(l.Delay+l.Jitter+2*m.RoundTrip(a, b), m.Election)
 }
 
 // delaysNodes reports whether a link between two nodes is degraded at all, since any delay may add up.
