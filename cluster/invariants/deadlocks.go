@@ -55,8 +55,8 @@ func (w *Watcher) LookForDeadlocks() {
 	}
 }
 
-// waits lists the pushes that wait at the records of all ranges, and the transactions that
-// wait for merges at frozen ranges, in the order of nodes, ranges and arrival.
+// waits returns the waits at locks, at transaction records and at ranges that a merge has frozen.
+// The pushes at records would not be enough: a deadlock may last because one of them is missing.
 func (w *Watcher) waits() (edges []waitEdge) {
 	for _, n := range w.cluster.Nodes() {
 		s := n.Server()
@@ -68,9 +68,7 @@ func (w *Watcher) waits() (edges []waitEdge) {
 			r.Requests().Waits().Visit(note)
 			r.VisitFrozen(note)
 			for _, w := range r.Requests().Waiters(keys.Span{EndKey: keys.Max}) {
-				if w.DeadlockTimeout > 0 {
-					note(w.Waiter.ID, w.Blocker.ID)
-				}
+				note(w.Waiter.ID, w.Blocker.ID)
 			}
 			return true
 		})

@@ -74,10 +74,11 @@ func newTxns(p env.Process, node kv.NodeID, sender kv.Sender) *Txns {
 	return x
 }
 
-// PushTxn implements concurrency.Transactions. It tries again for as long as the task
-// lives, since that a push did not arrive says nothing of the pushee.
+// PushTxn implements concurrency.Transactions. It retries for as long as the task lives, since a
+// lost push says nothing about the pushee.
 func (x *Txns) PushTxn(t env.Task, req *kv.PushTxnRequest, policy kv.WaitPolicy) (*kv.Txn, *kv.Error) {
 	for pause := x.pause(); ; {
+		began := x.p.Mono()
 		pushee, err := x.push(t, req, policy)
 		if err == nil && pushee.Status.Finalized() {
 			x.over.add(pushee.ID)
@@ -85,7 +86,7 @@ func (x *Txns) PushTxn(t env.Task, req *kv.PushTxnRequest, policy kv.WaitPolicy)
 		if err == nil || !mayPass(err) {
 			return pushee, err
 		}
-		if e := pause.wait(t); e != nil {
+		if e := pause.waitUnlessSlow(t, x.p.Mono()-began); e != nil {
 			return nil, gaveUp(e, err)
 		}
 	}
@@ -112,9 +113,10 @@ func (x *Txns) push(t env.Task, req *kv.PushTxnRequest, policy kv.WaitPolicy) (*
 	return txn, nil
 }
 
-// QueryTxn implements concurrency.Transactions. Like PushTxn it tries again.
+// QueryTxn implements concurrency.Transactions. It retries as PushTxn does.
 func (x *Txns) QueryTxn(t env.Task, req *kv.QueryTxnRequest) (*kv.QueryTxnResponse, *kv.Error) {
 	for pause := x.pause(); ; {
+		began := x.p.Mono()
 		br := x.send(t, kv.Header{}, req)
 		if br.Err == nil {
 			return br.Responses[0].(*kv.QueryTxnResponse), nil
@@ -122,7 +124,7 @@ func (x *Txns) QueryTxn(t env.Task, req *kv.QueryTxnRequest) (*kv.QueryTxnRespon
 		if !mayPass(br.Err) {
 			return nil, br.Err
 		}
-		if e := pause.wait(t); e != nil {
+		if e := pause.waitUnlessSlow(t, x.p.Mono()-began); e != nil {
 			return nil, gaveUp(e, br.Err)
 		}
 	}
@@ -163,4 +165,16 @@ func (p *pause) wait(t env.Task) error {
 	d := p.next
 	p.next = min(2*d, p.max)
 	return t.Sleep(d)
+}
+
+// slowAttempt is shorter than any deadline of the router.
+const slowAttempt = time.Second
+
+// waitUnlessSlow pauses only after an attempt that failed quickly. A push or query that waits at a
+// record fails at each deadline, and a deadlock is detected only while all of its pushes wait.
+func (p *pause) waitUnlessSlow(t env.Task, attempt time.Duration) error {
+	if attempt >= slowAttempt {
+		return t.Err()
+	}
+	return p.wait(t)
 }
