@@ -156,7 +156,8 @@ func (p *parser) simpleType() *tree.TypeName {
 	return n
 }
 
-// typeParts reads a name of a type with quotes or a schema. Those of pg_catalog are the built-in ones.
+// typeParts reads a type name that has quotes or a schema. It drops the schema pg_catalog, unless
+// that would change the type.
 func (p *parser) typeParts() []string {
 	first := p.tok()
 	single := first.kind == quoted
@@ -169,6 +170,9 @@ func (p *parser) typeParts() []string {
 	last := parts[len(parts)-1]
 	if len(parts) > 1 && parts[len(parts)-2] != "pg_catalog" {
 		return parts
+	}
+	if len(parts) > 1 && last == "json" {
+		return parts[len(parts)-2:] // without its schema, the name means jsonb in CockroachDB's dialect
 	}
 	if single && last == "char" {
 		return []string{`"char"`}
