@@ -23,11 +23,9 @@ import (
 	"simulacrum/workloads"
 )
 
-// watched is a cluster of three nodes that has served a few requests.
-func watched(t *testing.T) (*cluster.Cluster, *invariants.Watcher) {
-	s := sim.New(sim.Config{Seed: 3, Knobs: map[string]int64{
-		"lease.epoch": 0, "consistency.interval": int64(5 * time.Second), // leases that end by themselves
-	}})
+// bootWatched starts a cluster of three nodes and one client, with a watcher.
+func bootWatched(t *testing.T, knobs map[string]int64) (*cluster.Cluster, *invariants.Watcher) {
+	s := sim.New(sim.Config{Seed: 3, Knobs: knobs})
 	t.Cleanup(s.Close)
 	w := invariants.New()
 	c := cluster.New(s, cluster.Config{
@@ -35,6 +33,15 @@ func watched(t *testing.T) (*cluster.Cluster, *invariants.Watcher) {
 	})
 	w.Attach(c)
 	c.Boot()
+	return c, w
+}
+
+// watched returns a cluster of three nodes that has served a few requests.
+func watched(t *testing.T) (*cluster.Cluster, *invariants.Watcher) {
+	c, w := bootWatched(t, map[string]int64{
+		"lease.epoch": 0, "consistency.interval": int64(5 * time.Second), // leases that end by themselves
+	})
+	s := c.Sim()
 	c.Clients()[0].Run(func(task env.Task, s *cluster.Session) {
 		for i := 0; i < 20; i++ {
 			_, _ = s.Do(task, []workloads.Op{{Kind: workloads.Put, Key: []byte("k"), Value: []byte("7")}}, workloads.Options{})

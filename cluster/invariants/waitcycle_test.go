@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/cluster"
 	"simulacrum/cluster/invariants"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
@@ -16,14 +15,8 @@ import (
 // startDeadlock runs two transactions that write the same two keys in opposite orders. It returns
 // when the second begins to wait, which is lag after the first. committed counts their commits.
 func startDeadlock(t *testing.T, knobs map[string]int64, lag time.Duration) (s *sim.Sim, w *invariants.Watcher, committed *int) {
-	s = sim.New(sim.Config{Seed: 1, Knobs: knobs})
-	t.Cleanup(s.Close)
-	w = invariants.New()
-	c := cluster.New(s, cluster.Config{
-		Topology: cluster.Uniform([]string{"us-east"}, 3, 1, 1), MaxOffset: 500 * time.Millisecond, Observer: w,
-	})
-	w.Attach(c)
-	c.Boot()
+	c, w := bootWatched(t, knobs)
+	s = c.Sim()
 	s.RunUntil(sim.Time(10 * time.Second))
 
 	committed = new(int)
@@ -33,7 +26,7 @@ func startDeadlock(t *testing.T, knobs map[string]int64, lag time.Duration) (s *
 		gateway.Env().Go("writer", func(task env.Task) {
 			// The range gets its lease first, since a new lease aborts transactions without a record.
 			if _, err := gateway.DB().Put(task, rows[i], []byte("old")); err != nil || task.Sleep(time.Second) != nil {
-				t.Errorf("client %d could not write: %v", i, err)
+				t.Errorf("writer %d could not write: %v", i, err)
 				return
 			}
 			tx, err := gateway.DB().Begin(task, kv.TxnOptions{})
