@@ -2,6 +2,7 @@ package checker
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -45,5 +46,24 @@ func TestUnservedUsesTimesOfReads(t *testing.T) {
 				t.Errorf("%s: no operation is named for key %s", name, key)
 			}
 		}
+	}
+}
+
+// BenchmarkDemandOf shows that the time for each action does not grow with the size of its transaction.
+func BenchmarkDemandOf(b *testing.B) {
+	for _, size := range []int{1_000, 10_000} {
+		actions := make([]history.Action, size)
+		for i := range actions {
+			actions[i] = history.Action{F: history.Read, Key: strconv.Itoa(i), Result: history.Int(1), Answered: 20 * second}
+		}
+		rec := history.NewRecorder()
+		rec.Complete(rec.Invoke("c1", "n1", 10*second, actions...), 50*second, history.OK, "", history.Timestamp{})
+		h := rec.History()
+		b.Run(strconv.Itoa(size), func(b *testing.B) {
+			for b.Loop() {
+				DemandOf(h, nil)
+			}
+			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*size), "ns/action")
+		})
 	}
 }
