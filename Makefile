@@ -4,7 +4,7 @@ BASE ?= HEAD
 SEEDS ?= 1-3
 BUDGET ?= 5m
 
-.PHONY: help install quick short test soak fmt vet sweep mutants unnoticed rename ci nightly
+.PHONY: help install quick short test soak fmt vet sweep packages mutants unnoticed rename ci nightly
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-9s %s\n", $$1, $$2 }' Makefile
@@ -33,6 +33,9 @@ vet: ## vet all packages, and check imports, determinism and documents
 
 sweep: ## run all scenarios (SEEDS=1-3)
 	go run ./cmd/simulate -scenario all -seeds '$(SEEDS)'
+
+packages: ## list all packages with their summaries
+	@go list -f '{{.ImportPath}}: {{.Doc}}' ./...
 
 mutants: ## check that the database's mutants still apply and compile
 	for dir in patches bugs upgrades; do go run ./internal/tools/mutants -dir internal/tools/mutants/$$dir -check || exit; done

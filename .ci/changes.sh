@@ -32,7 +32,7 @@ changed_since() {
 }
 
 # Every step depends on the scripts, the libraries and the version of Go.
-common_inputs='.ci go.mod go.sum sim/guest/overlay/releases.go'
+common_inputs='.ci go.mod go.sum simtest/internal/guest/overlay/releases.go'
 
 # step_if_changed 'PATHSPEC...' LIMIT TITLE COMMAND... runs a step, unless a commit with the same
 # inputs has passed.

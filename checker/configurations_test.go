@@ -7,7 +7,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"simulacrum/checker/history"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // The two searches agree on random histories of one register with many operations of unknown

@@ -9,7 +9,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"simulacrum/checker/history"
-	"simulacrum/internal/reduce"
+	"simulacrum/internal/base/reduce"
 )
 
 // counterexample is a set of operations that has no linearization, whichever of the history's

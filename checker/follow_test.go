@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"simulacrum/checker/history"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 var searchedModels = []string{"register", "cas", "etcd", "mutex", "queue", "multi", "kv", "increment"}

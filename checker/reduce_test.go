@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"simulacrum/checker/history"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // drawOpenHistory draws a history with many open operations. Values are mostly unique, and

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"simulacrum/checker/history"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // compare judges one history by all deciders and reports any disagreement that

@@ -5,7 +5,7 @@ import (
 	"sort"
 
 	"simulacrum/checker/history"
-	"simulacrum/checker/internal/origin"
+	"simulacrum/checker/origin"
 )
 
 // SetDurable judges sets: elements are added (Add with an integer, each element

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"simulacrum/checker/history"
-	"simulacrum/internal/soak"
-	"simulacrum/internal/suites"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/suites"
 )
 
 // toy is a linearizable store in which each operation takes effect at one moment

@@ -7,7 +7,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"simulacrum/checker/history"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // Where each value is written once, zones decide as a search does.

@@ -10,12 +10,12 @@ import (
 	"simulacrum/cluster/invariants"
 	"simulacrum/db/kv"
 	"simulacrum/db/store"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // A node of nine is lost for good, another joins, a third is decommissioned, under load:
@@ -48,7 +48,7 @@ func TestAllocator(t *testing.T) {
 		cl.Run(func(task env.Task, session *cluster.Session) {
 			for task.Err() == nil {
 				for _, k := range ks {
-					_, _ = session.Do(task, []workloads.Op{{Kind: workloads.Put, Key: []byte(k), Value: []byte("7")}}, workloads.Options{})
+					_, _ = session.Do(task, []driver.Op{{Kind: driver.Put, Key: []byte(k), Value: []byte("7")}}, driver.Options{})
 				}
 				if task.Sleep(soak.Size(2*time.Second, 200*time.Millisecond)) != nil {
 					return

@@ -8,11 +8,11 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
-	"simulacrum/internal/cputime"
+	"simulacrum/internal/host/cputime"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // BenchmarkReplicatedPut is a Put of 200 bytes from client to gateway to
@@ -23,7 +23,7 @@ func BenchmarkReplicatedPut(b *testing.B) {
 	for _, clients := range []int{1, 30} {
 		b.Run(fmt.Sprintf("clients=%d", clients), func(b *testing.B) {
 			repeat(b, oneRegion(clients), func(t env.Task, s *cluster.Session, key []byte) error {
-				_, err := s.Do(t, []workloads.Op{{Kind: workloads.Put, Key: key, Value: value}}, workloads.Options{})
+				_, err := s.Do(t, []driver.Op{{Kind: driver.Put, Key: key, Value: value}}, driver.Options{})
 				return err
 			})
 		})
@@ -44,8 +44,8 @@ func BenchmarkTransactionalPut(b *testing.B) {
 // and a write, in two ranges.
 func BenchmarkTransactions(b *testing.B) {
 	repeat(b, oneRegion(30), func(t env.Task, s *cluster.Session, key []byte) error {
-		_, err := s.Txn(t, workloads.TxnOptions{}, func(tx workloads.Tx) error {
-			for _, op := range []workloads.Op{{Kind: workloads.Get, Key: []byte("s00/other")}, {Kind: workloads.Get, Key: key}, {Kind: workloads.Put, Key: key, Value: value}} {
+		_, err := s.Txn(t, driver.TxnOptions{}, func(tx driver.Tx) error {
+			for _, op := range []driver.Op{{Kind: driver.Get, Key: []byte("s00/other")}, {Kind: driver.Get, Key: key}, {Kind: driver.Put, Key: key, Value: value}} {
 				if _, err := tx.Do(t, op); err != nil {
 					return err
 				}

@@ -11,7 +11,7 @@ import (
 	"simulacrum/db/placement"
 	"simulacrum/db/replica"
 	"simulacrum/db/sql/conn"
-	"simulacrum/internal/swarm"
+	"simulacrum/internal/base/swarm"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"

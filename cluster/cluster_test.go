@@ -7,12 +7,12 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/cluster/invariants"
-	_ "simulacrum/internal/roomy"
+	_ "simulacrum/internal/host/roomy"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 var regions = []string{"us-east", "us-west", "europe-west"}
@@ -70,9 +70,9 @@ func TestFirstWriteGoesThroughEveryLayer(t *testing.T) {
 	var log []string
 	c.Clients()[0].Run(func(task env.Task, kv *cluster.Session) {
 		for _, key := range []string{"a", "z"} {
-			_, err := kv.Do(task, []workloads.Op{{Kind: workloads.Put, Key: []byte(key), Value: []byte("7")}}, workloads.Options{})
+			_, err := kv.Do(task, []driver.Op{{Kind: driver.Put, Key: []byte(key), Value: []byte("7")}}, driver.Options{})
 			log = append(log, fmt.Sprint(key, " put ", err))
-			res, err := kv.Do(task, []workloads.Op{{Kind: workloads.Get, Key: []byte(key)}}, workloads.Options{})
+			res, err := kv.Do(task, []driver.Op{{Kind: driver.Get, Key: []byte(key)}}, driver.Options{})
 			if err != nil {
 				log = append(log, err.Error())
 				continue

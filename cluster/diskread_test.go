@@ -10,7 +10,7 @@ import (
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // A node that cannot read its disk ends itself, and begins again when it can. Whoever looks into it
@@ -22,7 +22,7 @@ func TestFailedReadEndsTheNode(t *testing.T) {
 	writing := func(n int) {
 		c.Clients()[0].Run(func(task env.Task, kv *cluster.Session) {
 			for i := range n {
-				_, _ = kv.Do(task, []workloads.Op{{Kind: workloads.Put, Key: []byte("a"), Value: workloads.EncodeInt(int64(i))}}, workloads.Options{})
+				_, _ = kv.Do(task, []driver.Op{{Kind: driver.Put, Key: []byte("a"), Value: driver.EncodeInt(int64(i))}}, driver.Options{})
 			}
 		})
 		s.RunUntil(s.Now().Add(20 * time.Second))

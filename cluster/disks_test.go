@@ -12,11 +12,11 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 	"simulacrum/db/storage"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // diskCluster is three nodes in one region with the ranges r2 to r6 for the keys a to e.
@@ -42,13 +42,13 @@ func newDiskCluster(t *testing.T, disks int, knobs map[string]int64) *diskCluste
 func (c *diskCluster) wait(d time.Duration) { c.Sim().RunUntil(c.Sim().Now().Add(d)) }
 
 // do runs one operation, with retries for up to 20 seconds.
-func (c *diskCluster) do(op workloads.Op) (value string, err error) {
+func (c *diskCluster) do(op driver.Op) (value string, err error) {
 	done, until := false, c.Sim().Now().Add(20*time.Second)
 	c.Crash("c1") // Run starts a program only in a new incarnation
 	c.Clients()[0].Run(func(task env.Task, session *cluster.Session) {
 		for ; !done; done = err == nil || c.Sim().Now() > until || task.Sleep(100*time.Millisecond) != nil {
-			var result workloads.Result
-			if result, err = session.Do(task, []workloads.Op{op}, workloads.Options{}); err == nil {
+			var result driver.Result
+			if result, err = session.Do(task, []driver.Op{op}, driver.Options{}); err == nil {
 				value = string(result.Ops[0].Value)
 			}
 		}
@@ -61,7 +61,7 @@ func (c *diskCluster) do(op workloads.Op) (value string, err error) {
 
 func (c *diskCluster) put(key, value string) {
 	c.t.Helper()
-	if _, err := c.do(workloads.Op{Kind: workloads.Put, Key: []byte(key), Value: []byte(value)}); err != nil {
+	if _, err := c.do(driver.Op{Kind: driver.Put, Key: []byte(key), Value: []byte(value)}); err != nil {
 		c.t.Fatalf("put %s: %v", key, err)
 	}
 }
@@ -203,7 +203,7 @@ func TestLostWritesBeyondTheBudget(t *testing.T) {
 		faults[i].Heal()
 		c.Start(n)
 	}
-	if got, err := c.do(workloads.Op{Kind: workloads.Get, Key: []byte("a")}); err == nil {
+	if got, err := c.do(driver.Op{Kind: driver.Get, Key: []byte("a")}); err == nil {
 		t.Errorf("read %q", got)
 	}
 	for _, n := range c.Nodes() {

@@ -10,7 +10,7 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // Rows in compressed tables of an encrypted disk are visible to Files and nowhere in the stored
@@ -23,7 +23,7 @@ func TestFilesAreDecoded(t *testing.T) {
 	const rows = 60
 	c.Clients()[0].Run(func(task env.Task, kv *cluster.Session) {
 		for i := range rows {
-			if _, err := kv.Do(task, []workloads.Op{{Kind: workloads.Put, Key: fmt.Appendf(nil, "k%d", i), Value: row(i)}}, workloads.Options{}); err != nil {
+			if _, err := kv.Do(task, []driver.Op{{Kind: driver.Put, Key: fmt.Appendf(nil, "k%d", i), Value: row(i)}}, driver.Options{}); err != nil {
 				t.Error(err)
 			}
 		}

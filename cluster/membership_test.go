@@ -14,7 +14,7 @@ import (
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // withSpares runs a plan against a node in each of three regions and a spare in each,
@@ -42,7 +42,7 @@ func withSpares(t *testing.T, plan string, look func(s *sim.Sim, c *cluster.Clus
 	served := sim.Time(0)
 	c.Clients()[0].Run(func(task env.Task, session *cluster.Session) {
 		for task.Sleep(100*time.Millisecond) == nil {
-			if _, err := session.Do(task, []workloads.Op{{Kind: workloads.Put, Key: []byte("a"), Value: []byte("7")}}, workloads.Options{}); err == nil {
+			if _, err := session.Do(task, []driver.Op{{Kind: driver.Put, Key: []byte("a"), Value: []byte("7")}}, driver.Options{}); err == nil {
 				served = s.Now()
 			}
 		}
@@ -158,7 +158,7 @@ func TestDrainHandsOverWhatWasRevoked(t *testing.T) {
 	c.Boot()
 	c.Clients()[0].Run(func(task env.Task, session *cluster.Session) { // or nobody would have the lease, and all would sleep
 		for s.Now() < sim.Time(11*time.Second) && task.Sleep(100*time.Millisecond) == nil {
-			_, _ = session.Do(task, []workloads.Op{{Kind: workloads.Put, Key: []byte("a"), Value: []byte("7")}}, workloads.Options{})
+			_, _ = session.Do(task, []driver.Op{{Kind: driver.Put, Key: []byte("a"), Value: []byte("7")}}, driver.Options{})
 		}
 	})
 	s.RunUntil(sim.Time(10 * time.Second))
@@ -193,7 +193,7 @@ func TestDrainHeedsPreferences(t *testing.T) {
 		c.Clients()[0].Run(func(task env.Task, session *cluster.Session) { // or nobody would have the leases
 			for task.Sleep(20*time.Millisecond) == nil {
 				for _, k := range []string{"a", "h", "q"} {
-					_, _ = session.Do(task, []workloads.Op{{Kind: workloads.Put, Key: []byte(k), Value: []byte("7")}}, workloads.Options{})
+					_, _ = session.Do(task, []driver.Op{{Kind: driver.Put, Key: []byte(k), Value: []byte("7")}}, driver.Options{})
 				}
 			}
 		})

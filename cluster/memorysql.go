@@ -9,8 +9,8 @@ import (
 	"simulacrum/db/sql/memdb"
 	"simulacrum/db/sql/search"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/sqlgen/queries"
 	"simulacrum/sim/space"
-	"simulacrum/workloads/queries"
 )
 
 // OpenInMemory returns an empty database that runs the optimizer and the operators of the cluster

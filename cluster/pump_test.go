@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/cputime"
+	"simulacrum/internal/host/cputime"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"

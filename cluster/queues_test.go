@@ -14,11 +14,11 @@ import (
 	"simulacrum/db/placement"
 	"simulacrum/db/replica"
 	"simulacrum/db/store"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // Each test here fails when the rule that it names is taken away.
@@ -28,7 +28,7 @@ func use(c *cluster.Client, pause time.Duration, on func() bool, ks ...string) {
 	c.Run(func(t env.Task, s *cluster.Session) {
 		for i := 0; t.Err() == nil; i++ {
 			if on() {
-				_, _ = s.Do(t, []workloads.Op{{Kind: workloads.Put, Key: []byte(ks[i%len(ks)]), Value: []byte("some value")}}, workloads.Options{})
+				_, _ = s.Do(t, []driver.Op{{Kind: driver.Put, Key: []byte(ks[i%len(ks)]), Value: []byte("some value")}}, driver.Options{})
 			}
 			if t.Sleep(pause) != nil {
 				return

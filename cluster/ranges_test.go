@@ -10,12 +10,12 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
 	"simulacrum/db/replica"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // underPlan runs a plan against three nodes whose only client writes to both ranges
@@ -33,7 +33,7 @@ func underPlanAt(t *testing.T, seed uint64, plan string, look func(*sim.Sim, *cl
 	c.Clients()[0].Run(func(task env.Task, session *cluster.Session) {
 		for task.Err() == nil {
 			for _, key := range []string{"a", "z"} {
-				_, _ = session.Do(task, []workloads.Op{{Kind: workloads.Put, Key: []byte(key), Value: []byte("7")}}, workloads.Options{})
+				_, _ = session.Do(task, []driver.Op{{Kind: driver.Put, Key: []byte(key), Value: []byte("7")}}, driver.Options{})
 			}
 			if task.Sleep(50*time.Millisecond) != nil {
 				return
@@ -298,7 +298,7 @@ func TestMovedCopiesKeepTheirRoles(t *testing.T) {
 	c.Boot()
 	c.Clients()[0].Run(func(task env.Task, session *cluster.Session) { // or nobody would have the lease
 		for task.Sleep(100*time.Millisecond) == nil {
-			_, _ = session.Do(task, []workloads.Op{{Kind: workloads.Put, Key: []byte("a"), Value: []byte("7")}}, workloads.Options{})
+			_, _ = session.Do(task, []driver.Op{{Kind: driver.Put, Key: []byte("a"), Value: []byte("7")}}, driver.Options{})
 		}
 	})
 	s.RunUntil(s.Now().Add(10 * time.Second))

@@ -7,10 +7,10 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/db/placement"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // everywhere has three voters in the first region, and a copy in each other one, that is read
@@ -54,16 +54,16 @@ func readLatency(tb testing.TB, ahead, write bool, age time.Duration, n int) flo
 	done := -10 * len(c.Clients()) // the first ones find out where ranges are
 	for i, cl := range c.Clients() {
 		cl.Run(func(t env.Task, session *cluster.Session) {
-			op := workloads.Op{Kind: workloads.Get, Key: fmt.Appendf(nil, "s00/%d", i)}
+			op := driver.Op{Kind: driver.Get, Key: fmt.Appendf(nil, "s00/%d", i)}
 			if write {
-				op.Kind, op.Value = workloads.Put, value
+				op.Kind, op.Value = driver.Put, value
 			}
 			for {
-				from, o := s.Now(), workloads.Options{}
+				from, o := s.Now(), driver.Options{}
 				if age > 0 {
 					o.AtTimestamp.Wall = session.Env().Wall() - int64(age)
 				}
-				if _, err := session.Do(t, []workloads.Op{op}, o); err != nil {
+				if _, err := session.Do(t, []driver.Op{op}, o); err != nil {
 					tb.Error(err)
 					s.Halt()
 					return

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"simulacrum/cluster"
-	"simulacrum/internal/cputime"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/cputime"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // BenchmarkIdleCluster is a simulated second of a cluster in three regions whose ranges
@@ -124,7 +124,7 @@ func BenchmarkLoad(b *testing.B) {
 		b.Run(fmt.Sprintf("nodes=%d", 3*n), func(b *testing.B) {
 			cfg := cluster.Config{Topology: cluster.Uniform(regions, size.zones, size.nodes, 4*n), Splits: manySplits(30*n - 1), ClientTimeout: time.Minute}
 			repeat(b, cfg, func(t env.Task, s *cluster.Session, key []byte) error {
-				_, err := s.Do(t, []workloads.Op{{Kind: workloads.Put, Key: key, Value: value}}, workloads.Options{})
+				_, err := s.Do(t, []driver.Op{{Kind: driver.Put, Key: key, Value: value}}, driver.Options{})
 				return err
 			})
 		})

@@ -10,7 +10,7 @@ import (
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // A range of five replicas has lost two disks. Four nodes could take a replica, but only three
@@ -47,7 +47,7 @@ func TestScatterAfterDiskLoss(t *testing.T) {
 	served := false
 	c.Clients()[0].Run(func(task env.Task, session *cluster.Session) {
 		for !served && task.Sleep(500*time.Millisecond) == nil {
-			_, err := session.Do(task, []workloads.Op{{Kind: workloads.Put, Key: []byte("a"), Value: []byte("7")}}, workloads.Options{})
+			_, err := session.Do(task, []driver.Op{{Kind: driver.Put, Key: []byte("a"), Value: []byte("7")}}, driver.Options{})
 			served = err == nil
 		}
 	})

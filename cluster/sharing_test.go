@@ -10,14 +10,14 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/cluster/internal/forced"
+	"simulacrum/cluster/internal/sharing"
 	"simulacrum/db/replica"
 	"simulacrum/db/rpc"
-	"simulacrum/internal/soak"
-	"simulacrum/internal/tools/sharing"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // simulated is what stands for the hardware: nodes reach each other only through
@@ -49,27 +49,27 @@ func worked(t *testing.T, decode bool) *cluster.Cluster {
 		cl.Run(func(t env.Task, kv *cluster.Session) {
 			for i := 0; ; i++ {
 				key := []byte(fmt.Sprintf("%c%d", 'a'+i%26, i%7))
-				op := workloads.Op{Kind: workloads.Put, Key: key, Value: []byte("value")}
+				op := driver.Op{Kind: driver.Put, Key: key, Value: []byte("value")}
 				switch i % 4 {
 				case 1:
-					op = workloads.Op{Kind: workloads.Get, Key: key}
+					op = driver.Op{Kind: driver.Get, Key: key}
 				case 2:
-					op = workloads.Op{Kind: workloads.Scan, Key: []byte("a"), End: []byte("c")}
+					op = driver.Op{Kind: driver.Scan, Key: []byte("a"), End: []byte("c")}
 				case 3:
-					op = workloads.Op{Kind: workloads.CPut, Key: key, Value: []byte("other"), Expect: []byte("value")}
+					op = driver.Op{Kind: driver.CPut, Key: key, Value: []byte("other"), Expect: []byte("value")}
 				}
 				if i%8 > 4 { // the same in a transaction, with a second key and a pause
-					_, _ = kv.Txn(t, workloads.TxnOptions{Name: "worked"}, func(tx workloads.Tx) error {
+					_, _ = kv.Txn(t, driver.TxnOptions{Name: "worked"}, func(tx driver.Tx) error {
 						if _, err := tx.Do(t, op); err != nil {
 							return err
 						}
 						_ = t.Sleep(time.Duration(i%3) * 100 * time.Millisecond)
-						_, err := tx.Do(t, workloads.Op{Kind: workloads.Increment, Key: []byte(fmt.Sprintf("n%d", i%5)), Delta: 1})
+						_, err := tx.Do(t, driver.Op{Kind: driver.Increment, Key: []byte(fmt.Sprintf("n%d", i%5)), Delta: 1})
 						return err
 					})
 					continue
 				}
-				_, _ = kv.Do(t, []workloads.Op{op}, workloads.Options{})
+				_, _ = kv.Do(t, []driver.Op{op}, driver.Options{})
 			}
 		})
 	}

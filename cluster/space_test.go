@@ -8,11 +8,11 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/cluster/invariants"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // One disk of five is too small for its share of what clients write. Its store sheds
@@ -42,7 +42,7 @@ func TestNearlyFullDisk(t *testing.T) {
 	c.Clients()[0].Run(func(task env.Task, session *cluster.Session) {
 		for i := 0; i < 700 && task.Sleep(200*time.Millisecond) == nil; i++ {
 			k := fmt.Appendf(nil, "%s/%d", ks[i%len(ks)], i)
-			if _, err := session.Do(task, []workloads.Op{{Kind: workloads.Put, Key: k, Value: bytes.Repeat([]byte{byte(i)}, int(size/512))}}, workloads.Options{}); err != nil {
+			if _, err := session.Do(task, []driver.Op{{Kind: driver.Put, Key: k, Value: bytes.Repeat([]byte{byte(i)}, int(size/512))}}, driver.Options{}); err != nil {
 				t.Errorf("%s: %v", k, err)
 			}
 		}

@@ -10,37 +10,37 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 var (
-	_ workloads.SQL   = (*SQLSession)(nil)
-	_ workloads.SQLTx = (*sqlTx)(nil)
+	_ driver.SQL   = (*SQLSession)(nil)
+	_ driver.SQLTx = (*sqlTx)(nil)
 )
 
 // Exec implements workloads.SQL.
-func (s *SQLSession) Exec(t env.Task, sql string, args ...any) (workloads.SQLResult, error) {
+func (s *SQLSession) Exec(t env.Task, sql string, args ...any) (driver.SQLResult, error) {
 	before := t.SetDeadline(s.env.Mono() + s.client.cluster.cfg.ClientTimeout)
 	defer t.SetDeadline(before)
 	if err := s.connect(t); err != nil {
-		return workloads.SQLResult{}, err
+		return driver.SQLResult{}, err
 	}
 	out, err := s.statement(t, sql, args)
 	if err != nil {
 		return out, sqlError(err)
 	}
 	at := s.conn.Commit()
-	out.Commit = workloads.Timestamp{Wall: at.Wall, Logical: at.Logical}
+	out.Commit = driver.Timestamp{Wall: at.Wall, Logical: at.Logical}
 	return out, nil
 }
 
 // Exec implements workloads.SQLTx.
-func (x *sqlTx) Exec(t env.Task, sql string, args ...any) (workloads.SQLResult, error) {
+func (x *sqlTx) Exec(t env.Task, sql string, args ...any) (driver.SQLResult, error) {
 	return x.s.statement(t, sql, args)
 }
 
 // statement runs one statement. With arguments it is prepared, once in a connection.
-func (s *SQLSession) statement(t env.Task, sql string, args []any) (workloads.SQLResult, error) {
+func (s *SQLSession) statement(t env.Task, sql string, args []any) (driver.SQLResult, error) {
 	var r client.Result
 	var err error
 	if len(args) == 0 {
@@ -55,12 +55,12 @@ func (s *SQLSession) statement(t env.Task, sql string, args []any) (workloads.SQ
 	}
 	var e *sqlstate.Error
 	if errors.As(err, &e) {
-		return workloads.SQLResult{}, &workloads.SQLError{Code: string(e.Code), Err: err}
+		return driver.SQLResult{}, &driver.SQLError{Code: string(e.Code), Err: err}
 	}
 	if err != nil {
-		return workloads.SQLResult{}, err
+		return driver.SQLResult{}, err
 	}
-	return workloads.SQLResult{Rows: r.Texts(), Changed: changed(r.Tags)}, nil
+	return driver.SQLResult{Rows: r.Texts(), Changed: changed(r.Tags)}, nil
 }
 
 func datums(args []any) []types.Datum {
@@ -72,7 +72,7 @@ func datums(args []any) []types.Datum {
 			out[i] = types.Int(a)
 		case string:
 			out[i] = types.String(a)
-		case workloads.Decimal:
+		case driver.Decimal:
 			d, err := types.ParseText(string(a), types.DecimalType, nil)
 			if err != nil {
 				panic(fmt.Sprintf("cluster: %q is no DECIMAL: %v", a, err))

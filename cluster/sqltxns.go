@@ -18,7 +18,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // SQLSession is a client that does with SQL what a Session does with keys and values. Its keys are the rows of a
@@ -32,7 +32,7 @@ type SQLSession struct {
 	splits [][]byte
 }
 
-var _ workloads.Txns = (*SQLSession)(nil)
+var _ driver.Txns = (*SQLSession)(nil)
 
 // WithSQL is the session as a client that speaks SQL. Ranges of both indexes begin at some of the keys of splits.
 func (s *Session) WithSQL(splits [][]byte) *SQLSession {
@@ -80,7 +80,7 @@ func (s *SQLSession) makeTable(t env.Task) error {
 	made := &s.client.cluster.items
 	for !made.ready && made.by != nil && made.by != s.Session && made.by.env.Alive() {
 		if err := t.Sleep(100 * time.Millisecond); err != nil {
-			return errors.Join(workloads.ErrFailed, err)
+			return errors.Join(driver.ErrFailed, err)
 		}
 	}
 	if made.ready {
@@ -98,35 +98,35 @@ func (s *SQLSession) makeTable(t env.Task) error {
 
 // sqlError is an error of a statement in the classes that workloads know.
 func sqlError(err error) error {
-	class := workloads.ErrFailed
+	class := driver.ErrFailed
 	switch sqlstate.CodeOf(err) {
 	case sqlstate.StatementCompletionUnknown, client.ResolutionUnknown:
-		class = workloads.ErrAmbiguous
+		class = driver.ErrAmbiguous
 	}
-	var told *workloads.SQLError
+	var told *driver.SQLError
 	var e *sqlstate.Error
 	if !errors.As(err, &told) && errors.As(err, &e) {
-		err = &workloads.SQLError{Code: string(e.Code), Err: err}
+		err = &driver.SQLError{Code: string(e.Code), Err: err}
 	}
 	return errors.Join(class, err)
 }
 
 // Txn implements workloads.Txns.
-func (s *SQLSession) Txn(t env.Task, o workloads.TxnOptions, fn func(tx workloads.Tx) error) (workloads.TxnResult, error) {
+func (s *SQLSession) Txn(t env.Task, o driver.TxnOptions, fn func(tx driver.Tx) error) (driver.TxnResult, error) {
 	before := t.SetDeadline(s.txnDeadline(o))
 	defer t.SetDeadline(before)
-	var out workloads.TxnResult
+	var out driver.TxnResult
 	if err := s.connect(t); err != nil {
 		return out, err
 	}
 	begin := "BEGIN"
 	switch o.Priority {
-	case workloads.LowPriority:
+	case driver.LowPriority:
 		begin += " PRIORITY LOW"
-	case workloads.HighPriority:
+	case driver.HighPriority:
 		begin += " PRIORITY HIGH"
 	}
-	if o.At != (workloads.Timestamp{}) {
+	if o.At != (driver.Timestamp{}) {
 		begin = fmt.Sprintf("BEGIN AS OF SYSTEM TIME %d.%010d", o.At.Wall, o.At.Logical)
 	}
 	for {
@@ -140,7 +140,7 @@ func (s *SQLSession) Txn(t env.Task, o workloads.TxnOptions, fn func(tx workload
 		}
 		if err == nil {
 			at := s.conn.Commit()
-			out.Commit, out.Gateway = workloads.Timestamp{Wall: at.Wall, Logical: at.Logical}, s.conn.Server()
+			out.Commit, out.Gateway = driver.Timestamp{Wall: at.Wall, Logical: at.Logical}, s.conn.Server()
 			return out, nil
 		}
 		var e *sqlstate.Error
@@ -154,9 +154,9 @@ func (s *SQLSession) Txn(t env.Task, o workloads.TxnOptions, fn func(tx workload
 			continue
 		}
 		if !errors.As(err, &e) { // the client's own
-			return out, errors.Join(workloads.ErrFailed, err)
+			return out, errors.Join(driver.ErrFailed, err)
 		}
-		if errors.Is(err, workloads.ErrFailed) || errors.Is(err, workloads.ErrAmbiguous) {
+		if errors.Is(err, driver.ErrFailed) || errors.Is(err, driver.ErrAmbiguous) {
 			return out, err
 		}
 		return out, sqlError(err)
@@ -172,7 +172,7 @@ type sqlTx struct {
 	alwaysDeletes bool // see delete
 }
 
-var _ workloads.Tx = (*sqlTx)(nil)
+var _ driver.Tx = (*sqlTx)(nil)
 
 func (x *sqlTx) commit(t env.Task) error {
 	x.ended = true
@@ -226,8 +226,8 @@ func (x *sqlTx) put(t env.Task, k, v []byte) error {
 }
 
 // runOps runs operations in order, up to the first error.
-func (x *sqlTx) runOps(t env.Task, ops []workloads.Op) ([]workloads.OpResult, error) {
-	out := make([]workloads.OpResult, len(ops))
+func (x *sqlTx) runOps(t env.Task, ops []driver.Op) ([]driver.OpResult, error) {
+	out := make([]driver.OpResult, len(ops))
 	for i := 0; i < len(ops); i++ {
 		var err error
 		if n := puts(ops[i:]); n > 1 {
@@ -245,9 +245,9 @@ func (x *sqlTx) runOps(t env.Task, ops []workloads.Op) ([]workloads.OpResult, er
 }
 
 // puts is how many operations at the front write different keys, so that one statement can.
-func puts(ops []workloads.Op) int {
+func puts(ops []driver.Op) int {
 	for i := range ops {
-		if ops[i].Kind != workloads.Put {
+		if ops[i].Kind != driver.Put {
 			return i
 		}
 		for j := range i {
@@ -259,7 +259,7 @@ func puts(ops []workloads.Op) int {
 	return len(ops)
 }
 
-func (x *sqlTx) putAll(t env.Task, ops []workloads.Op) error {
+func (x *sqlTx) putAll(t env.Task, ops []driver.Op) error {
 	k, name, v := types.NewArray(types.BytesType, nil), types.NewArray(types.StringType, nil), types.NewArray(types.BytesType, nil)
 	for i := range ops {
 		k.Items = append(k.Items, types.Bytes(ops[i].Key))
@@ -270,28 +270,28 @@ func (x *sqlTx) putAll(t env.Task, ops []workloads.Op) error {
 	return err
 }
 
-func (x *sqlTx) one(t env.Task, i int, o *workloads.Op) (out workloads.OpResult, err error) {
+func (x *sqlTx) one(t env.Task, i int, o *driver.Op) (out driver.OpResult, err error) {
 	switch o.Kind {
-	case workloads.Get:
+	case driver.Get:
 		out.Value, err = x.get(t, o.Key)
-	case workloads.Put:
+	case driver.Put:
 		err = x.put(t, o.Key, nonNil(o.Value))
-	case workloads.Delete:
+	case driver.Delete:
 		err = x.put(t, o.Key, nil)
-	case workloads.CPut, workloads.InitPut:
+	case driver.CPut, driver.InitPut:
 		had, gerr := x.get(t, o.Key)
 		if gerr != nil {
 			return out, gerr
 		}
 		met := (had == nil) == (o.Expect == nil) && bytes.Equal(had, o.Expect)
-		if o.Kind == workloads.InitPut {
+		if o.Kind == driver.InitPut {
 			met = had == nil || bytes.Equal(had, o.Value)
 		}
 		if !met {
-			return out, &workloads.ConditionError{Index: i, Actual: had}
+			return out, &driver.ConditionError{Index: i, Actual: had}
 		}
 		err = x.put(t, o.Key, o.Value)
-	case workloads.Increment:
+	case driver.Increment:
 		had, gerr := x.get(t, o.Key)
 		if gerr != nil {
 			return out, gerr
@@ -299,11 +299,11 @@ func (x *sqlTx) one(t env.Task, i int, o *workloads.Op) (out workloads.OpResult,
 		n, _ := strconv.ParseInt(string(had), 10, 64)
 		out.Int = n + o.Delta
 		err = x.put(t, o.Key, strconv.AppendInt(nil, out.Int, 10))
-	case workloads.DeleteRange:
+	case driver.DeleteRange:
 		_, out.Int, err = x.run(t, "clear", types.Bytes(o.Key), types.Bytes(o.End))
-	case workloads.Scan, workloads.ReverseScan:
+	case driver.Scan, driver.ReverseScan:
 		name := "scan"
-		if o.Kind == workloads.ReverseScan {
+		if o.Kind == driver.ReverseScan {
 			name = "reverse"
 		}
 		rows, serr := x.find(t, name, o.Key, o.End)
@@ -314,14 +314,14 @@ func (x *sqlTx) one(t env.Task, i int, o *workloads.Op) (out workloads.OpResult,
 			if out.More = o.Limit > 0 && int64(len(out.Rows)) == o.Limit; out.More {
 				break
 			}
-			out.Rows = append(out.Rows, workloads.Row{Key: []byte(r[0].(types.Bytes)), Value: []byte(r[1].(types.Bytes))})
+			out.Rows = append(out.Rows, driver.Row{Key: []byte(r[0].(types.Bytes)), Value: []byte(r[1].(types.Bytes))})
 		}
 	}
 	return out, err
 }
 
 // Commit implements workloads.Tx.
-func (x *sqlTx) Commit(t env.Task, ops ...workloads.Op) ([]workloads.OpResult, error) {
+func (x *sqlTx) Commit(t env.Task, ops ...driver.Op) ([]driver.OpResult, error) {
 	out, err := x.Do(t, ops...)
 	if err == nil {
 		err = x.commit(t)
@@ -330,27 +330,27 @@ func (x *sqlTx) Commit(t env.Task, ops ...workloads.Op) ([]workloads.OpResult, e
 }
 
 // Savepoint implements workloads.Tx.
-func (x *sqlTx) Savepoint(t env.Task) (workloads.Savepoint, error) {
+func (x *sqlTx) Savepoint(t env.Task) (driver.Savepoint, error) {
 	x.points++
 	name := fmt.Sprintf("s%d", x.points)
 	return name, x.s.conn.Query(t, "SAVEPOINT "+name, nil)
 }
 
 // RollbackTo implements workloads.Tx.
-func (x *sqlTx) RollbackTo(t env.Task, s workloads.Savepoint) error {
+func (x *sqlTx) RollbackTo(t env.Task, s driver.Savepoint) error {
 	return x.s.conn.Query(t, fmt.Sprintf("ROLLBACK TO SAVEPOINT %s", s), nil)
 }
 
 // Fix implements workloads.Tx.
-func (x *sqlTx) Fix(t env.Task) (workloads.Timestamp, error) {
+func (x *sqlTx) Fix(t env.Task) (driver.Timestamp, error) {
 	var r client.Result
 	if err := x.s.conn.Query(t, "SELECT cluster_logical_timestamp()::STRING", &r); err != nil {
-		return workloads.Timestamp{}, err
+		return driver.Timestamp{}, err
 	}
 	wall, logical, _ := strings.Cut(string(r.Values[0][0].(types.String)), ".")
 	at, err := strconv.ParseInt(wall, 10, 64)
 	n, also := strconv.ParseInt(logical, 10, 32)
-	return workloads.Timestamp{Wall: at, Logical: int32(n)}, errors.Join(err, also)
+	return driver.Timestamp{Wall: at, Logical: int32(n)}, errors.Join(err, also)
 }
 
 // itemsTable is how the table is stored: the first that the cluster makes.

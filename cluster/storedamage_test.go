@@ -9,11 +9,11 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/db/storage"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // damageStore damages n2 in a cluster with a busy client. n2 must then exit because of the damage, or
@@ -25,7 +25,7 @@ func damageStore(t *testing.T, knobs map[string]int64, f nemesis.StoreFault) (fi
 	writing := true
 	c.Clients()[0].Run(func(task env.Task, session *cluster.Session) {
 		for writing && task.Sleep(20*time.Millisecond) == nil {
-			_, _ = session.Do(task, []workloads.Op{{Kind: workloads.Put, Key: []byte("a"), Value: []byte("7")}}, workloads.Options{})
+			_, _ = session.Do(task, []driver.Op{{Kind: driver.Put, Key: []byte("a"), Value: []byte("7")}}, driver.Options{})
 		}
 	})
 	n := c.Nodes()[1]

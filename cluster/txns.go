@@ -9,21 +9,21 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/session"
 	"simulacrum/sim/env"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
-var _ workloads.Txns = (*Session)(nil)
+var _ driver.Txns = (*Session)(nil)
 
 // Txn implements workloads.Txns. All attempts share one deadline.
-func (s *Session) Txn(t env.Task, o workloads.TxnOptions, fn func(tx workloads.Tx) error) (workloads.TxnResult, error) {
+func (s *Session) Txn(t env.Task, o driver.TxnOptions, fn func(tx driver.Tx) error) (driver.TxnResult, error) {
 	before := t.SetDeadline(s.txnDeadline(o))
 	defer t.SetDeadline(before)
 	b := &begun{remote: s.txns}
 	db := s.db.WithTxns(b)
-	if o.At != (workloads.Timestamp{}) {
+	if o.At != (driver.Timestamp{}) {
 		db = db.At(hlc.Timestamp{Wall: o.At.Wall, Logical: o.At.Logical})
 	}
-	var out workloads.TxnResult
+	var out driver.TxnResult
 	var handle *kv.TxnHandle
 	committing := false // the last attempt has asked for its commit
 	err := db.TxnWith(t, kv.TxnOptions{Name: o.Name, CommitWait: o.CommitWait}, func(h *kv.TxnHandle) error {
@@ -31,9 +31,9 @@ func (s *Session) Txn(t env.Task, o workloads.TxnOptions, fn func(tx workloads.T
 		handle = h
 		x := &tx{handle: h}
 		switch o.Priority {
-		case workloads.LowPriority:
+		case driver.LowPriority:
 			h.SetPriority(kv.MinPriority)
-		case workloads.HighPriority:
+		case driver.HighPriority:
 			h.SetPriority(kv.MaxPriority)
 		}
 		err := fn(x)
@@ -47,12 +47,12 @@ func (s *Session) Txn(t env.Task, o workloads.TxnOptions, fn func(tx workloads.T
 		return out, txnError(err, committing)
 	}
 	commit := handle.CommitTimestamp()
-	out.Commit = workloads.Timestamp{Wall: commit.Wall, Logical: commit.Logical}
+	out.Commit = driver.Timestamp{Wall: commit.Wall, Logical: commit.Logical}
 	return out, nil
 }
 
 // txnDeadline returns the deadline of a transaction that begins now, or 0 if it has none.
-func (s *Session) txnDeadline(o workloads.TxnOptions) time.Duration {
+func (s *Session) txnDeadline(o driver.TxnOptions) time.Duration {
 	if o.Patient {
 		return 0
 	}
@@ -80,11 +80,11 @@ func (b *begun) Begin(t env.Task, o kv.TxnOptions) (kv.TxnSender, *kv.Error) {
 func txnError(err error, committing bool) error {
 	switch {
 	case committing && kv.AsError(err).Ambiguous():
-		return errors.Join(workloads.ErrAmbiguous, err)
-	case errors.Is(err, workloads.ErrFailed):
+		return errors.Join(driver.ErrAmbiguous, err)
+	case errors.Is(err, driver.ErrFailed):
 		return err
 	}
-	return errors.Join(workloads.ErrFailed, err)
+	return errors.Join(driver.ErrFailed, err)
 }
 
 // tx is one attempt of a transaction, as workloads see it.
@@ -95,19 +95,19 @@ type tx struct {
 
 // Do implements workloads.Tx. Its errors are all of the class ErrFailed: nothing is
 // committed. The database's own error is within, for the loop that begins anew.
-func (x *tx) Do(t env.Task, ops ...workloads.Op) ([]workloads.OpResult, error) {
+func (x *tx) Do(t env.Task, ops ...driver.Op) ([]driver.OpResult, error) {
 	br, err := x.handle.Batch(t, kv.Header{MaxKeys: limitOf(ops)}, requests(ops)...)
 	if err != nil {
 		if e := kv.AsError(err); e.Kind == kv.ConditionFailed {
 			return nil, clientError(e)
 		}
-		return nil, errors.Join(workloads.ErrFailed, err)
+		return nil, errors.Join(driver.ErrFailed, err)
 	}
 	return results(br), nil
 }
 
 // Commit implements workloads.Tx. One range is enough for a commit in one phase.
-func (x *tx) Commit(t env.Task, ops ...workloads.Op) ([]workloads.OpResult, error) {
+func (x *tx) Commit(t env.Task, ops ...driver.Op) ([]driver.OpResult, error) {
 	x.committing = true
 	br, err := x.handle.CommitWith(t, kv.Header{MaxKeys: limitOf(ops)}, requests(ops)...)
 	if err != nil {
@@ -117,15 +117,15 @@ func (x *tx) Commit(t env.Task, ops ...workloads.Op) ([]workloads.OpResult, erro
 }
 
 // Fix implements workloads.Tx.
-func (x *tx) Fix(t env.Task) (workloads.Timestamp, error) {
+func (x *tx) Fix(t env.Task) (driver.Timestamp, error) {
 	if err := x.handle.FixTimestamp(t, hlc.Timestamp{}); err != nil {
-		return workloads.Timestamp{}, errors.Join(workloads.ErrFailed, err)
+		return driver.Timestamp{}, errors.Join(driver.ErrFailed, err)
 	}
 	ts := x.handle.ReadTimestamp()
-	return workloads.Timestamp{Wall: ts.Wall, Logical: ts.Logical}, nil
+	return driver.Timestamp{Wall: ts.Wall, Logical: ts.Logical}, nil
 }
 
-func requests(ops []workloads.Op) []kv.Request {
+func requests(ops []driver.Op) []kv.Request {
 	all := make([]kv.Request, len(ops))
 	for i := range ops {
 		all[i] = request(&ops[i])
@@ -133,8 +133,8 @@ func requests(ops []workloads.Op) []kv.Request {
 	return all
 }
 
-func results(br *kv.BatchResponse) []workloads.OpResult {
-	all := make([]workloads.OpResult, len(br.Responses))
+func results(br *kv.BatchResponse) []driver.OpResult {
+	all := make([]driver.OpResult, len(br.Responses))
 	for i, r := range br.Responses {
 		all[i] = result(r)
 	}
@@ -142,22 +142,22 @@ func results(br *kv.BatchResponse) []workloads.OpResult {
 }
 
 // Savepoint implements workloads.Tx.
-func (x *tx) Savepoint(t env.Task) (workloads.Savepoint, error) {
+func (x *tx) Savepoint(t env.Task) (driver.Savepoint, error) {
 	s, err := x.handle.Savepoint(t)
 	if err != nil {
-		return nil, errors.Join(workloads.ErrFailed, err)
+		return nil, errors.Join(driver.ErrFailed, err)
 	}
 	return s, nil
 }
 
 // RollbackTo implements workloads.Tx.
-func (x *tx) RollbackTo(t env.Task, s workloads.Savepoint) error {
+func (x *tx) RollbackTo(t env.Task, s driver.Savepoint) error {
 	to, ok := s.(kv.Savepoint)
 	if !ok {
-		return fmt.Errorf("%w: %T is no savepoint of this client; use what Savepoint returned", workloads.ErrFailed, s)
+		return fmt.Errorf("%w: %T is no savepoint of this client; use what Savepoint returned", driver.ErrFailed, s)
 	}
 	if err := x.handle.RollbackTo(t, to); err != nil {
-		return errors.Join(workloads.ErrFailed, err)
+		return errors.Join(driver.ErrFailed, err)
 	}
 	return nil
 }

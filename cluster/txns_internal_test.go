@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"simulacrum/db/kv"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // Only a commit leaves an outcome open: what was sent before it may have been done, but
@@ -20,18 +20,18 @@ func TestErrorsOfTransactions(t *testing.T) {
 		committing bool
 		class      error
 	}{
-		{ambiguous, true, workloads.ErrAmbiguous},
-		{ambiguous, false, workloads.ErrFailed},
-		{lost, true, workloads.ErrFailed},
-		{lost, false, workloads.ErrFailed},
-		{&workloads.ConditionError{}, false, workloads.ErrFailed},
-		{errors.New("the workload's own"), false, workloads.ErrFailed},
-		{fmt.Errorf("wrapped: %w", errors.Join(workloads.ErrFailed, lost)), false, workloads.ErrFailed},
+		{ambiguous, true, driver.ErrAmbiguous},
+		{ambiguous, false, driver.ErrFailed},
+		{lost, true, driver.ErrFailed},
+		{lost, false, driver.ErrFailed},
+		{&driver.ConditionError{}, false, driver.ErrFailed},
+		{errors.New("the workload's own"), false, driver.ErrFailed},
+		{fmt.Errorf("wrapped: %w", errors.Join(driver.ErrFailed, lost)), false, driver.ErrFailed},
 	} {
 		got := txnError(c.err, c.committing)
-		other := workloads.ErrFailed
+		other := driver.ErrFailed
 		if c.class == other {
-			other = workloads.ErrAmbiguous
+			other = driver.ErrAmbiguous
 		}
 		if !errors.Is(got, c.class) || errors.Is(got, other) || !errors.Is(got, c.err) {
 			t.Errorf("%d: %v, committing %v, became %v", i, c.err, c.committing, got)

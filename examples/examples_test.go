@@ -6,7 +6,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/source"
 	"simulacrum/simtest/live"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	_ "simulacrum/internal/roomy"
+	_ "simulacrum/internal/host/roomy"
 	"simulacrum/sim/env"
 )
 

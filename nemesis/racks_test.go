@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // racked is a zone of six nodes, which stand in three racks in turn, and a client.

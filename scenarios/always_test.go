@@ -6,7 +6,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // The first commit that breaks an invariant is named with what led to it, and the run is the same as without any invariant.

@@ -24,7 +24,7 @@ func LoadWithApplication(file string, empty harness.Application) (*Scenario, err
 	defaults.Name, defaults.Doc, defaults.Application = runs.Stem(file), "an application on the SQL database", empty
 	defaults.Workload.Name, defaults.Dialect, defaults.Topology.Ranges = idleWorkload, DialectPostgres, 1
 	for _, name := range []string{"us-east", "us-west", "europe-west"} {
-		defaults.Topology.Regions = append(defaults.Topology.Regions, Region{Name: name, Zones: []string{"a", "b", "c"}, Nodes: 1, Clients: 1})
+		defaults.Topology.Regions = append(defaults.Topology.Regions, spec.Region{Name: name, Zones: []string{"a", "b", "c"}, Nodes: 1, Clients: 1})
 	}
 	s, err := spec.Load(file, defaults.Spec())
 	if err != nil {

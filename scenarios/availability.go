@@ -9,10 +9,9 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/cluster"
 	"simulacrum/db/server"
-	"simulacrum/internal/availability"
+	"simulacrum/internal/verdict/availability"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
-	"simulacrum/workloads"
 )
 
 // availabilityVerdicts judges the outages while faults lasted: those of each range at each gateway,
@@ -42,7 +41,7 @@ func (x *run) availabilityVerdicts(r *Result) []checker.Verdict {
 // run lasted longer and its failover may too. Locks that the fault has orphaned must then expire.
 func (x *run) keyBound(model *availability.Model) time.Duration {
 	var orphaned time.Duration
-	if name := x.Scenario.Workload.Name; workloads.Transactional(name) || workloads.SpeaksSQL(name) {
+	if name := x.Scenario.Workload.Name; Workloads().Transactional(name) || Workloads().SpeaksSQL(name) {
 		orphaned = time.Duration(x.inForce(server.Knobs(), "txn.expiration", 0))
 	}
 	bound := x.Liveness

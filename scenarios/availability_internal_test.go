@@ -12,8 +12,8 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
-	"simulacrum/internal/availability"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/verdict/availability"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 )

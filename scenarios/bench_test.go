@@ -8,8 +8,9 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/db/server"
-	"simulacrum/internal/cputime"
+	"simulacrum/internal/host/cputime"
 	"simulacrum/sim"
+	"simulacrum/simtest/spec"
 )
 
 // BenchmarkFaultless is the topology of the scenario default and its thirty clients
@@ -78,17 +79,17 @@ func BenchmarkClosedLoop(b *testing.B) {
 // quiet removes the scenario's faults, and all that a seed would vary. A drawn topology or pace would
 // change what a benchmark measures, and clients without think time cannot have a drawn pace.
 func quiet(s *Scenario) {
-	s.Faults = Faults{Strength: 3, Expect: "available"}
-	s.Knobs = Knobs{}
+	s.Faults = spec.Faults{Strength: 3, Expect: "available"}
+	s.Knobs = spec.Knobs{}
 	s.Vary = Variation{}
 }
 
 func closedLoop(s *Scenario) {
 	quiet(s)
-	s.Topology.Regions = []Region{{Name: "us-east", Zones: []string{"a", "b", "c"}, Nodes: 1, Clients: 30}}
+	s.Topology.Regions = []spec.Region{{Name: "us-east", Zones: []string{"a", "b", "c"}, Nodes: 1, Clients: 30}}
 	s.Workload.Think = 0
-	s.Duration = Duration(10 * time.Second)
-	s.Checks.Liveness = Duration(10 * time.Second)
+	s.Duration = spec.Duration(10 * time.Second)
+	s.Checks.Liveness = spec.Duration(10 * time.Second)
 }
 
 // BenchmarkCheckedTransactions are transactions of one to five reads and writes, three on

@@ -9,8 +9,9 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/db/rpc"
 	"simulacrum/db/server"
-	"simulacrum/internal/excuse"
+	"simulacrum/internal/verdict/excuse"
 	"simulacrum/nemesis"
+	"simulacrum/simtest/spec"
 )
 
 // recordsRowLocks reports whether the gateways' observer sees all row locks of the run. It misses those
@@ -77,9 +78,9 @@ func (x *run) expirationWhileRunning() time.Duration {
 // cleanupTime returns a bound on ten round trips between any two nodes.
 func (x *run) cleanupTime() time.Duration {
 	n := x.Scenario.Network
-	longest := max(Duration(25*time.Millisecond), n.Zones, n.Racks, n.Local)
+	longest := max(spec.Duration(25*time.Millisecond), n.Zones, n.Racks, n.Local)
 	if len(x.Scenario.Topology.Regions) > 1 {
-		longest = max(longest, Duration(300*time.Millisecond), n.Regions)
+		longest = max(longest, spec.Duration(300*time.Millisecond), n.Regions)
 	}
 	if n.RoundTrips != nil {
 		for _, roundTrip := range slices.Sorted(maps.Values(*n.RoundTrips)) {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/internal/excuse"
+	"simulacrum/internal/verdict/excuse"
 	"simulacrum/nemesis"
 )
 

@@ -1,6 +1,6 @@
 package scenarios
 
-import "simulacrum/checker/observed"
+import "simulacrum/internal/verdict/observed"
 
 // CheckDoc is a check that runs are judged by.
 type CheckDoc struct{ Name, Doc string }

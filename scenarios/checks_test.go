@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"simulacrum/checker/graph"
-	"simulacrum/workloads"
 )
 
 // TestConsistencyPage checks that the page on anomalies and the table of workloads together name every
@@ -31,7 +30,7 @@ func TestConsistencyPage(t *testing.T) {
 			}
 		}
 	}
-	for _, name := range append(workloads.Names(), graph.Names()...) {
+	for _, name := range append(Workloads().Names(), graph.Names()...) {
 		if !slices.Contains(first, name) {
 			t.Errorf("no table has a row for %s", name)
 		}

@@ -8,6 +8,7 @@ import (
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/conn"
 	"simulacrum/internal/app/inject"
+	"simulacrum/internal/app/outside"
 	"simulacrum/internal/app/racesearch"
 	"simulacrum/nemesis"
 	"simulacrum/scenarios/internal/application"
@@ -15,7 +16,6 @@ import (
 	"simulacrum/scenarios/internal/hostclock"
 	"simulacrum/scenarios/internal/nodestate"
 	"simulacrum/scenarios/internal/txnwatch"
-	"simulacrum/scenarios/outside"
 	"simulacrum/sim"
 	"simulacrum/workloads/driver"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"simulacrum/cluster"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"

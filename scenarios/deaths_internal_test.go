@@ -14,6 +14,7 @@ import (
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
+	"simulacrum/simtest/spec"
 )
 
 // A node may end itself for what was done to it, and for nothing else.
@@ -52,7 +53,7 @@ func TestDeathsHaveCauses(t *testing.T) {
 		clear(x.Offsets)
 		x.Scenario.Topology.Regions[0].Disk = 1 << 20 // a small disk explains nothing
 		x.cluster = &cluster.Cluster{}
-		x.Scenario.Faults.To = Duration(10 * time.Second)
+		x.Scenario.Faults.To = spec.Duration(10 * time.Second)
 		plan, err := nemesis.ParsePlan(c.plan)
 		if err != nil {
 			t.Fatal(err)

@@ -16,9 +16,10 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
-	_ "simulacrum/internal/roomy"
-	"simulacrum/internal/soak"
+	_ "simulacrum/internal/host/roomy"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim"
+	"simulacrum/simtest/spec"
 )
 
 // quickSample names a key-value, a transactional and a SQL scenario. CI's sweeps compare the runs of
@@ -54,8 +55,8 @@ func shortened(t *testing.T, name string) *Scenario {
 		t.Fatal(err)
 	}
 	short := *whole
-	short.Faults.From, short.Faults.To = Duration(4*time.Second), Duration(12*time.Second)
-	short.Duration, short.Checks.Liveness = Duration(14*time.Second), Duration(10*time.Second)
+	short.Faults.From, short.Faults.To = spec.Duration(4*time.Second), spec.Duration(12*time.Second)
+	short.Duration, short.Checks.Liveness = spec.Duration(14*time.Second), spec.Duration(10*time.Second)
 	short.Checks.Placement = min(short.Checks.Placement, short.Checks.Liveness)
 	short.Faults.Plan = slices.DeleteFunc(slices.Clone(whole.Faults.Plan), func(line string) bool {
 		alone := short

@@ -7,10 +7,11 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/sqlgen/repro"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
-	"simulacrum/workloads/repro"
+	"simulacrum/simtest/spec"
 )
 
 // The database has no known bug, so the cases claim wrong and right answers for a query.
@@ -49,9 +50,9 @@ func TestLivenessViolationShowsWaits(t *testing.T) {
 	}
 	s = s.OneRegion(3)
 	s.Topology.Regions[0].Clients = 3
-	s.Duration, s.Faults.From, s.Faults.To, s.Faults.Expect = Duration(12*time.Second), Duration(4*time.Second), Duration(5*time.Second), ""
+	s.Duration, s.Faults.From, s.Faults.To, s.Faults.Expect = spec.Duration(12*time.Second), spec.Duration(4*time.Second), spec.Duration(5*time.Second), ""
 	s.Faults.Plan = []string{"at T+4s crash all for 1s"}
-	s.Checks.Liveness = Duration(500 * time.Millisecond)
+	s.Checks.Liveness = spec.Duration(500 * time.Millisecond)
 	r, err := s.Resolve(1, server.Knobs(), server.Probes())
 	if err != nil {
 		t.Fatal(err)

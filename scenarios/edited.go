@@ -15,7 +15,7 @@ import (
 // loadedFaults is the fault window and the plan that a Scenario had before its caller could edit it.
 // A file shows which keys its author has set; for a Go value, only a comparison does.
 type loadedFaults struct {
-	duration, to Duration
+	duration, to spec.Duration
 	plan         []string
 }
 

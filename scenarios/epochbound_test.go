@@ -7,7 +7,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // resolveWithFault returns a run in which n2 holds epoch-based leases when the fault begins, soon after a heartbeat.

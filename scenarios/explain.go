@@ -16,7 +16,7 @@ import (
 func (r *Result) Explain() error { return r.Outcome().Explain() }
 
 // Leads returns how the given operations came to their answers: see harness.Outcome.Leads.
-func (r *Result) Leads(ops []int) ([]Lead, error) { return r.Outcome().Leads(ops) }
+func (r *Result) Leads(ops []int) ([]harness.Lead, error) { return r.Outcome().Leads(ops) }
 
 // Explain implements harness.Reporter. If replicas diverged, it repeats the run up to the event in
 // which they began to, and describes that event in the first of the details.

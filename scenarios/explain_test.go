@@ -5,7 +5,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // A violation points to the answer that completes its example, or to what became of the first

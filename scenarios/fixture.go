@@ -10,7 +10,6 @@ import (
 	"simulacrum/db/server"
 	"simulacrum/db/storage"
 	"simulacrum/sim/env"
-	"simulacrum/workloads"
 	"simulacrum/workloads/driver"
 )
 
@@ -19,7 +18,7 @@ func (s *Scenario) validateFixture() (toml.Key, error) {
 	if !s.Workload.Fixture {
 		return nil, nil
 	}
-	w, err := workloads.New(s.Workload.Name, s.Params())
+	w, err := Workloads().New(s.Workload.Name, s.Params())
 	if err == nil {
 		_, err = driver.FixtureOf(w)
 	}

@@ -10,7 +10,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	"simulacrum/workloads/tpcc"

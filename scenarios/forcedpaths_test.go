@@ -6,8 +6,9 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
+	"simulacrum/simtest/harness"
 )
 
 // forcedMerges has ranges that are too large to merge by themselves. Global reads put their read
@@ -63,7 +64,7 @@ func TestForcedMergesArriveBySnapshot(t *testing.T) {
 			}
 		}
 		const absorbed env.Probe = "replica: taken in by a snapshot"
-		if !slices.ContainsFunc(res.Probes, func(p ProbeCount) bool { return p.Probe == absorbed && p.Count > 0 }) {
+		if !slices.ContainsFunc(res.Probes, func(p harness.ProbeCount) bool { return p.Probe == absorbed && p.Count > 0 }) {
 			t.Errorf("seed %d: no replica learned of a merge from a snapshot", r.Seed)
 		}
 	}

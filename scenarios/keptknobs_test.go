@@ -3,7 +3,8 @@ package scenarios
 import (
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/simtest/spec"
 )
 
 // By default a store counts as dead only after minutes, so no repair could meet the bound.
@@ -13,7 +14,7 @@ func TestShrinkKeepsKnobsOfPlacementBound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, bound := range []Duration{s.Checks.Placement, 0} {
+	for _, bound := range []spec.Duration{s.Checks.Placement, 0} {
 		s.Checks.Placement = bound
 		knobs := Shrink(s, func(*Scenario) bool { return true }).Knobs.Set
 		_, repair := knobs["store.dead.after"]

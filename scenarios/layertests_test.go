@@ -8,7 +8,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/cluster"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/scenarios"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"

@@ -7,7 +7,7 @@ import (
 
 	"simulacrum/checker/history"
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // How an operation came to its answer is told from its call to its answer, each

@@ -12,20 +12,21 @@ import (
 
 	"simulacrum/sim"
 	"simulacrum/sim/env"
+	"simulacrum/simtest/spec"
 	"simulacrum/workloads/driver"
 )
 
 // OpenLoop is the table [workload.open-loop]: see driver.OpenLoop.
 type OpenLoop struct {
-	Rate     int      `toml:"rate,omitzero"`  // requests per second, of all clients together
-	Start    Duration `toml:"start,omitzero"` // omitted: defaultLoadStart
-	RampTo   int      `toml:"ramp-to,omitzero"`
-	RampTime Duration `toml:"ramp-time,omitzero"`
+	Rate     int           `toml:"rate,omitzero"`  // requests per second, of all clients together
+	Start    spec.Duration `toml:"start,omitzero"` // omitted: defaultLoadStart
+	RampTo   int           `toml:"ramp-to,omitzero"`
+	RampTime spec.Duration `toml:"ramp-time,omitzero"`
 }
 
 const (
 	// defaultLoadStart leaves time for the nodes to boot.
-	defaultLoadStart = Duration(5 * time.Second)
+	defaultLoadStart = spec.Duration(5 * time.Second)
 	maxLoadRate      = 1_000_000
 )
 

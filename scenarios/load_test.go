@@ -10,7 +10,7 @@ import (
 
 	"simulacrum/checker/history"
 	"simulacrum/cluster"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/measure"

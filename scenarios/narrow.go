@@ -12,10 +12,9 @@ import (
 	"simulacrum/checker"
 	"simulacrum/db/sql/exec"
 	"simulacrum/db/sql/search"
-	"simulacrum/internal/swarm"
+	"simulacrum/internal/base/swarm"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/spec"
-	"simulacrum/workloads"
 )
 
 // NarrowWorkload restricts the workload of a scenario to what this run did before its violation: the failed
@@ -80,7 +79,7 @@ func (c *section) StopEarly() {
 
 // reads reports whether the workload is a single one that uses a key of [workload].
 func (w Workload) reads(key string) bool {
-	return !strings.Contains(w.Name, "+") && slices.Contains(workloads.Reads(w.Name), key)
+	return !strings.Contains(w.Name, "+") && slices.Contains(Workloads().Reads(w.Name), key)
 }
 
 // validateNarrowing checks the keys that NarrowWorkload sets.
@@ -101,7 +100,7 @@ func (s *Scenario) validateNarrowing() (toml.Key, error) {
 		}
 	}
 	if w.Recording != "" {
-		_, err := workloads.New(w.Name, s.Params())
+		_, err := Workloads().New(w.Name, s.Params())
 		if key, err := check("recording", err); err != nil {
 			return key, err
 		}

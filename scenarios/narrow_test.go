@@ -8,9 +8,9 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/sql/exec"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/sqlgen/repro"
 	"simulacrum/simtest/spec"
-	"simulacrum/workloads/repro"
 )
 
 // loadShort returns a built-in scenario that ends soon.
@@ -19,7 +19,7 @@ func loadShort(t *testing.T, name string) *Scenario {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Duration, s.Faults.From, s.Faults.To = Duration(time.Second/10), 0, 0
+	s.Duration, s.Faults.From, s.Faults.To = spec.Duration(time.Second/10), 0, 0
 	s.Checks.Liveness = s.Duration
 	return s
 }
@@ -126,13 +126,13 @@ func TestWrongNarrowingIsRefused(t *testing.T) {
 // playBack returns a scenario without faults that plays a recording.
 func playBack(t *testing.T, name, recording string) *Scenario {
 	s := loadShort(t, name)
-	s.Faults.Plan, s.Checks.Liveness, s.Workload.Recording = []string{}, 20*Duration(time.Second), SQLText(recording)
+	s.Faults.Plan, s.Checks.Liveness, s.Workload.Recording = []string{}, 20*spec.Duration(time.Second), SQLText(recording)
 	return s
 }
 
 func TestRecordingPlaysWithAnotherSeed(t *testing.T) {
 	s := loadShort(t, "serial-replay")
-	s.Faults.Plan, s.Checks.Liveness = []string{}, Duration(soak.Size(7*time.Second, 20*time.Second))
+	s.Faults.Plan, s.Checks.Liveness = []string{}, spec.Duration(soak.Size(7*time.Second, 20*time.Second))
 	s.Workload.Replay.Changers = 1 // a race between two changes may end differently, which stops a playback
 	first, _ := runFromText(t, s, 1, "")
 	narrowed := s.Spec()
@@ -140,7 +140,7 @@ func TestRecordingPlaysWithAnotherSeed(t *testing.T) {
 		t.Fatal("the run has no recording")
 	}
 	s = FromSpec(narrowed)
-	s.Checks.Liveness = 20 * Duration(time.Second) // the clients run for this long
+	s.Checks.Liveness = 20 * spec.Duration(time.Second) // the clients run for this long
 	r, v := runFromText(t, s, 2, "serial-replay")
 	if done, total := r.recordable.Followed(); v.Valid != checker.OK || done != total || total < 5 {
 		t.Errorf("%d of %d transactions were followed: %+v", done, total, v)

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"simulacrum/checker"
-	"simulacrum/checker/observed"
 	"simulacrum/internal/app/inject"
+	"simulacrum/internal/verdict/observed"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
 	"simulacrum/simtest/spec"

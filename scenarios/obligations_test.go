@@ -10,8 +10,9 @@ import (
 	"simulacrum/checker"
 	"simulacrum/cluster"
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	runs "simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
 )
 
 const smallCluster = `name = "small"
@@ -122,12 +123,14 @@ func TestEditedPlanResolvesLikeAFile(t *testing.T) {
 func TestInvalidEditsAreErrors(t *testing.T) {
 	soak.Slow(t)
 	for want, edit := range map[string]func(*Scenario){
-		"crsh":                   func(s *Scenario) { s.Faults.Plan = []string{"at T+1s crsh n1"} },
-		"n7":                     func(s *Scenario) { s.Faults.Plan = []string{"at T+1s crash n7"} },
-		"after the fault window": func(s *Scenario) { s.Faults.To, s.Faults.Plan = Duration(time.Second), []string{"at T+2s crash n1"} },
-		"planet":                 func(s *Scenario) { s.Topology.Constraints = []string{"planet=mars"} },
-		"no region":              func(s *Scenario) { s.Topology.Regions = nil },
-		`= "`:                    func(s *Scenario) { *s = Scenario{} },
+		"crsh": func(s *Scenario) { s.Faults.Plan = []string{"at T+1s crsh n1"} },
+		"n7":   func(s *Scenario) { s.Faults.Plan = []string{"at T+1s crash n7"} },
+		"after the fault window": func(s *Scenario) {
+			s.Faults.To, s.Faults.Plan = spec.Duration(time.Second), []string{"at T+2s crash n1"}
+		},
+		"planet":    func(s *Scenario) { s.Topology.Constraints = []string{"planet=mars"} },
+		"no region": func(s *Scenario) { s.Topology.Regions = nil },
+		`= "`:       func(s *Scenario) { *s = Scenario{} },
 	} {
 		if _, err := resolveEdited(t, smallCluster, edit); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Resolve: got %v, want %q", err, want)

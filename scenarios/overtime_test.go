@@ -9,9 +9,8 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim"
-	"simulacrum/workloads"
 	"simulacrum/workloads/driver"
 )
 
@@ -61,7 +60,7 @@ func TestSlowRequestsAreSeparateOperations(t *testing.T) {
 }
 
 // unreachableQuota is a workload whose operations succeed without ever being enough.
-type unreachableQuota struct{ workloads.Workload }
+type unreachableQuota struct{ driver.Workload }
 
 func (unreachableQuota) BelowQuota(*history.History) bool { return true }
 

@@ -8,7 +8,8 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/simtest/spec"
 )
 
 // A seed that draws a small cluster, bursts and an early stop records all that in its scenario.
@@ -38,7 +39,7 @@ func TestVariedRunIsPinned(t *testing.T) {
 		t.Error(res.Verdicts[i])
 	}
 	for _, f := range res.Plan.Faults {
-		precedes := func(at Duration) bool { return (f.At.T - time.Duration(at)).Abs() < 65*time.Millisecond }
+		precedes := func(at spec.Duration) bool { return (f.At.T - time.Duration(at)).Abs() < 65*time.Millisecond }
 		if f.At.Probe == "" && !slices.ContainsFunc(res.Scenario.Pace.Bursts, precedes) {
 			t.Errorf("no burst precedes %s", f)
 		}

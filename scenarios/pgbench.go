@@ -15,6 +15,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"simulacrum/db/server"
+	"simulacrum/internal/sqlgen/repro"
 	"simulacrum/nemesis"
 	"simulacrum/scenarios/internal/scripts"
 	"simulacrum/sim/env"
@@ -22,7 +23,6 @@ import (
 	"simulacrum/simtest/spec"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/pgbench"
-	"simulacrum/workloads/repro"
 )
 
 // Pgbench configures the workload "pgbench": see driver.Pgbench. Load copies the files into the

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/run"

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // A point read that is recorded as beginning with its response looks stale if a write was

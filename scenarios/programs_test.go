@@ -5,10 +5,11 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/checker/observed"
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/verdict/observed"
 	"simulacrum/scenarios"
+	"simulacrum/simtest/spec"
 )
 
 // TestObservingChangesNothing claims that a run takes the same way whether the transactions of its SQL clients are observed or not, and that they are
@@ -30,7 +31,7 @@ func TestObservingChangesNothing(t *testing.T) {
 		for i := range s.Topology.Regions {
 			s.Topology.Regions[i].Clients = soak.Size(2, 8)
 		}
-		s.Duration, s.Faults.To = scenarios.Duration(15*time.Second), scenarios.Duration(12*time.Second)
+		s.Duration, s.Faults.To = spec.Duration(15*time.Second), spec.Duration(12*time.Second)
 		s.Faults.From = min(s.Faults.From, s.Faults.To)
 		r, err := s.Resolve(3, server.Knobs(), server.Probes())
 		if err != nil {

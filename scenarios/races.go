@@ -17,7 +17,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/internal/app/race"
 	"simulacrum/internal/app/racesearch"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/spec"
@@ -30,7 +30,7 @@ type Races struct {
 	// for longer. It implies Strict.
 	Search bool `toml:"search,omitempty"`
 	// Hold is the longest time for which a connection is held. Zero selects outside.DefaultHold.
-	Hold Duration `toml:"hold,omitzero"`
+	Hold spec.Duration `toml:"hold,omitzero"`
 	// Strict also fails on write skews, and on lost updates that span transactions.
 	Strict bool `toml:"strict,omitempty"`
 	// Accept are regular expressions for the names of harmless patterns.
@@ -50,8 +50,8 @@ func (s *Scenario) validateRaces() (toml.Key, error) {
 		return nil, nil
 	case !s.runsUserSQL():
 		return toml.Key{"races"}, fmt.Errorf("[races] has no effect on the workload %q: use it with the workloads idle and pgbench", s.Workload.Name)
-	case r.Hold < 0 || time.Duration(r.Hold) > outside.MaxHold:
-		return toml.Key{"races", "hold"}, fmt.Errorf("a hold of %s: use a positive time of at most %v", r.Hold, outside.MaxHold)
+	case r.Hold < 0 || time.Duration(r.Hold) > faultspec.MaxHold:
+		return toml.Key{"races", "hold"}, fmt.Errorf("a hold of %s: use a positive time of at most %v", r.Hold, faultspec.MaxHold)
 	case len(r.Accept) > maxAccepted:
 		return toml.Key{"races", "accept"}, fmt.Errorf("%d patterns are accepted: use at most %d, or join some with |", len(r.Accept), maxAccepted)
 	}

@@ -11,9 +11,10 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/replica"
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
+	"simulacrum/simtest/spec"
 )
 
 // resolveRaces returns a run of the scenario "races" without variations. With plan lines, it draws no races.
@@ -23,7 +24,7 @@ func resolveRaces(t *testing.T, plan ...string) *Resolved {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Vary.Choices, s.Knobs.Perturb, s.Knobs.Only, s.Workload.Think = nil, false, nil, Duration(300*time.Millisecond)
+	s.Vary.Choices, s.Knobs.Perturb, s.Knobs.Only, s.Workload.Think = nil, false, nil, spec.Duration(300*time.Millisecond)
 	if s.Faults.Plan = plan; plan != nil {
 		s.Faults.Races = 0
 	}

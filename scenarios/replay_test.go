@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/outside"
+	"simulacrum/internal/host/soak"
 	"simulacrum/scenarios/internal/external"
-	"simulacrum/scenarios/outside"
 	"simulacrum/sim"
 )
 

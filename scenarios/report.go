@@ -9,18 +9,18 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/checker/report"
 	"simulacrum/db/sql/flow"
 	"simulacrum/db/version"
 	"simulacrum/internal/app/alwaysjudge"
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/racesearch"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/scenarios/internal/external"
 	"simulacrum/scenarios/internal/placereport"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
-	"simulacrum/workloads"
+	"simulacrum/workloads/kv"
 	"simulacrum/workloads/pgbench"
 )
 
@@ -115,7 +115,7 @@ const sessionFile = "outside.log"
 
 // Report implements harness.Reporter.
 func (r reporter) Report(page *report.Report, pinned *spec.Scenario) ([]harness.File, error) {
-	page.Plain = func(text string) string { return r.namer.Readable(workloads.Plain(text)) }
+	page.Plain = func(text string) string { return r.namer.Readable(kv.Plain(text)) }
 	page.Skewed = r.Skewed
 	page.Places = placereport.Build(placereport.Input{
 		Survey: r.Survey, Recoveries: r.Recoveries, Movements: r.Movements, History: r.History,

@@ -15,7 +15,7 @@ import (
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
 	"simulacrum/simtest/spec"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // Resolved is a run with every draw made.
@@ -25,12 +25,12 @@ type Resolved struct {
 
 	Topology nemesis.Topology
 	Ranges   int
-	Params   workloads.Params // of the workload Scenario.Workload.Name
+	Params   driver.Params // of the workload Scenario.Workload.Name
 
 	MaxOffset time.Duration
 	Offsets   []time.Duration // of the nodes' clocks, in the topology's order
 	// Knobs are the values that differ from the defaults, sorted by name.
-	Knobs []KnobValue
+	Knobs []spec.KnobValue
 	// Decode says that messages are delivered as decoded copies.
 	Decode bool
 
@@ -265,7 +265,7 @@ func (r *Resolved) slowness(knobs []*env.Knob) {
 	r.Election = time.Duration(r.inForce(knobs, "raft.tick", int64(500*time.Millisecond)) * r.inForce(knobs, "raft.election.ticks", 4))
 	more := 2*max(0, r.Lease-lease) + 4*max(0, r.Election-election)
 	abandoned := time.Duration(r.inForce(knobs, "txn.expiration", int64(expiration)))
-	if workloads.Transactional(r.Scenario.Workload.Name) {
+	if Workloads().Transactional(r.Scenario.Workload.Name) {
 		// A transaction whose gateway died is anybody's to abort after the one, and one
 		// whose client died is rolled back by its gateway after the other.
 		more += max(0, abandoned-expiration)
@@ -275,7 +275,7 @@ func (r *Resolved) slowness(knobs []*env.Knob) {
 		// And whoever comes to a lock that was left behind pushes after a delay; a transaction
 		// may meet some such locks.
 		more += 4 * time.Duration(r.inForce(knobs, "lock.push.deadlock", 0)+r.inForce(knobs, "lock.push.liveness", 0))
-	} else if workloads.SpeaksSQL(r.Scenario.Workload.Name) {
+	} else if Workloads().SpeaksSQL(r.Scenario.Workload.Name) {
 		// Each statement is a transaction. The bound grows only if the locks of a dead gateway would outlast it.
 		more += max(0, min(abandoned-expiration, abandoned+2*r.Election-r.Liveness-more))
 	}
@@ -331,4 +331,6 @@ func (r *Resolved) Model() nemesis.Model {
 func (r *Resolved) Pin() *Scenario { return FromSpec(r.common().Pin(network.Config{})) }
 
 // RoundTrips returns the round trips between regions and zones: see spec.Scenario.RoundTrips.
-func (r *Resolved) RoundTrips() []RoundTrip { return r.Scenario.Spec().RoundTrips(network.Config{}) }
+func (r *Resolved) RoundTrips() []spec.RoundTrip {
+	return r.Scenario.Spec().RoundTrips(network.Config{})
+}

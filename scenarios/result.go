@@ -7,14 +7,15 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/checker/report"
 	"simulacrum/cluster"
 	"simulacrum/cluster/invariants"
 	"simulacrum/cluster/survey"
 	"simulacrum/db/sql/flow"
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/racesearch"
-	"simulacrum/internal/swarm"
+	"simulacrum/internal/base/swarm"
+	"simulacrum/internal/sqlgen/repro"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/nemesis"
 	"simulacrum/scenarios/internal/application"
 	"simulacrum/scenarios/internal/diagnosis"
@@ -24,9 +25,7 @@ import (
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
-	"simulacrum/workloads"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/repro"
 )
 
 // Result is all that a run gave.
@@ -35,8 +34,8 @@ type Result struct {
 	History     *history.History
 	Verdicts    []checker.Verdict // safety, validity, liveness, in the order of importance to a reader
 	Faults      []nemesis.Report
-	Probes      []ProbeCount // those of all rooms, by name
-	Unknown     []string     // knobs that were set and that nobody asked for
+	Probes      []harness.ProbeCount // those of all rooms, by name
+	Unknown     []string             // knobs that were set and that nobody asked for
 	Findings    []sim.Finding
 	Survey      *survey.Survey        // where copies and leases were; nil if nobody looked
 	Recoveries  []checker.Recovered   // what losses of nodes cost
@@ -137,7 +136,7 @@ func (x *run) judgeDatabase(o *harness.Outcome, h *history.History) []checker.Ve
 // judgePrefix makes the checks that need no end of the run. The history checks get no stored
 // versions, since a write whose intent is not resolved yet would look lost.
 func (x *run) judgePrefix(r *Result) []checker.Verdict {
-	all := x.workload.Check(r.History, workloads.Context{Skewed: r.Skewed, Excuses: x.ledger})
+	all := x.workload.Check(r.History, driver.Context{Skewed: r.Skewed, Excuses: x.ledger})
 	if x.schema != nil {
 		all = append(all, x.schema.Verdict())
 	}
@@ -198,7 +197,7 @@ func (r *Result) Outcome() *harness.Outcome {
 // judge returns all verdicts on a run that has reached its end.
 func (x *run) judge(r *Result) []checker.Verdict {
 	skewed := r.Skewed
-	ctx := workloads.Context{Skewed: skewed, Excuses: x.ledger}
+	ctx := driver.Context{Skewed: skewed, Excuses: x.ledger}
 	if x.watch != nil {
 		ctx.Versions = x.watch.Versions()
 	} else if x.real != nil && x.real.Commands != nil {

@@ -9,17 +9,18 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/cluster/invariants"
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
-	"simulacrum/workloads"
+	"simulacrum/simtest/spec"
+	"simulacrum/workloads/driver"
 )
 
 // In the final reads clients ask until they are served. If one part takes them longer than the
 // bound, long after all has healed, it had an outage that no other check looks at.
 func TestServedLateAtTheEnd(t *testing.T) {
 	x, _ := happened(t, "calm", nil)
-	w, err := workloads.New(x.Scenario.Workload.Name, x.Params)
+	w, err := Workloads().New(x.Scenario.Workload.Name, x.Params)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +31,7 @@ func TestServedLateAtTheEnd(t *testing.T) {
 		rec.Complete(op, int64(x.Healed)+1, history.OK, "", history.Timestamp{Wall: 1})
 	}
 	for took, want := range map[time.Duration]checker.Valid{x.Liveness: checker.OK, x.Liveness + time.Second: checker.Violation} {
-		x.finals = []*final{{client: "c1", done: true, Final: workloads.Final{Slots: 12, Served: 12, Longest: took, Slowest: "s03/"}}}
+		x.finals = []*final{{client: "c1", done: true, Final: driver.Final{Slots: 12, Served: 12, Longest: took, Slowest: "s03/"}}}
 		if v := x.liveness(rec.History()); v.Valid != want {
 			t.Errorf("served after %v: %s", took, v)
 		}
@@ -64,7 +65,7 @@ func TestMisplacedTowardsTheEnd(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Knobs.Set = map[string]Setting{"allocator.interval": {Time: true}} // or it would undo the move
+	s.Knobs.Set = map[string]spec.Setting{"allocator.interval": {Time: true}} // or it would undo the move
 	x := laidOut(t, s, Options{})
 	x.Placement = 25 * time.Second // a scenario may have no such bound without the allocator
 	x.sim.Schedule(25*time.Second, "a copy moves", func() {

@@ -3,12 +3,11 @@ package scenarios
 import (
 	"time"
 
+	"simulacrum/internal/sqlgen/repro"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/spec"
-	"simulacrum/workloads"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/pgbench"
-	"simulacrum/workloads/repro"
 	"simulacrum/workloads/sysbench"
 	"simulacrum/workloads/tpcc"
 	"simulacrum/workloads/ycsb"
@@ -21,8 +20,8 @@ type Scenario struct {
 	Doc  string `toml:"doc"`           // what it is for, in a sentence or two
 	Seed uint64 `toml:"seed,omitzero"` // of the run that found a bug, in scenarios/found
 
-	Duration Duration `toml:"duration"` // how long clients work
-	Settle   Duration `toml:"settle"`   // how long the final writes and reads may take after that
+	Duration spec.Duration `toml:"duration"` // how long clients work
+	Settle   spec.Duration `toml:"settle"`   // how long the final writes and reads may take after that
 	// Outside is the record of a live session, which is replayed: a file beside the scenario's. Without names connections (c4),
 	// transactions (c4/7-19) and faults (#31007) of it that are left out.
 	Outside string   `toml:"outside,omitempty"`
@@ -40,14 +39,14 @@ type Scenario struct {
 	// Epoch is the wall time at T+0, in seconds since 1970. Zero selects 2026-01-01.
 	Epoch int64 `toml:"epoch,omitzero"`
 
-	Topology Topology `toml:"topology"`
-	Workload Workload `toml:"workload"`
-	Faults   Faults   `toml:"faults"`
-	Clocks   Clocks   `toml:"clocks"`
-	Checks   Checks   `toml:"checks"`
-	Disk     Disk     `toml:"disk"`
-	Network  Network  `toml:"network"`
-	Knobs    Knobs    `toml:"knobs"`
+	Topology Topology     `toml:"topology"`
+	Workload Workload     `toml:"workload"`
+	Faults   spec.Faults  `toml:"faults"`
+	Clocks   spec.Clocks  `toml:"clocks"`
+	Checks   Checks       `toml:"checks"`
+	Disk     spec.Disk    `toml:"disk"`
+	Network  spec.Network `toml:"network"`
+	Knobs    spec.Knobs   `toml:"knobs"`
 
 	Pace Pace      `toml:"-"`
 	Vary Variation `toml:"-"`
@@ -85,8 +84,8 @@ type Topology struct {
 	Survive string `toml:"survive,omitempty"`
 	Home    string `toml:"home,omitempty"`
 	// Placements are for some of the ranges instead.
-	Placements []Placement `toml:"placement,omitempty"`
-	Regions    []Region    `toml:"region"`
+	Placements []Placement   `toml:"placement,omitempty"`
+	Regions    []spec.Region `toml:"region"`
 }
 
 // Placement is what is wanted of some ranges, otherwise than of all others.
@@ -97,26 +96,26 @@ type Placement struct {
 
 // Workload is what clients do.
 type Workload struct {
-	Name       string       `toml:"name"`                             // of package workloads
-	Keys       int          `toml:"keys"`                             // registers
-	Counters   int          `toml:"counters"`                         // counters
-	Hot        int          `toml:"hot" effect:"draw"`                // of each, how many are hot
-	HotPercent int          `toml:"hot-percent" effect:"draw"`        // of the operations go to hot keys
-	Think      Duration     `toml:"think"`                            // mean pause after an answer; "0s": none, a closed loop
-	Mix        Mix          `toml:"mix" effect:"draw"`                // weights of operations on registers
-	Registers  int          `toml:"registers" effect:"draw"`          // weights of the parts of "mixed"
-	Increments int          `toml:"increments" effect:"draw"`         //
-	Sets       int          `toml:"sets" effect:"draw"`               //
-	Txn        Txn          `toml:"txn" effect:"draw"`                // what transactions consist of, in workloads that have them
-	SQL        bool         `toml:"sql" effect:"draw"`                // transactions are SQL statements on a table with two indexes, read by either
-	Timeout    Duration     `toml:"client-timeout" effect:"limit"`    // of a client for one request
-	Fixture    bool         `toml:"fixture,omitempty"`                // the cluster starts with the tables of "tpcc", "sysbench" or "ycsb"
-	TPCC       TPCC         `toml:"tpcc,omitempty" effect:"draw"`     // size and pace of "tpcc"
-	YCSB       YCSB         `toml:"ycsb,omitempty" effect:"draw"`     // size and mixture of "ycsb"
-	Sysbench   Sysbench     `toml:"sysbench,omitempty" effect:"draw"` // size and scripts of "sysbench"
-	Replay     SerialReplay `toml:"replay,omitempty" effect:"draw"`   // mixture of "replay"
-	Pgbench    *Pgbench     `toml:"pgbench,omitempty"`                // schema and scripts of "pgbench"
-	OpenLoop   OpenLoop     `toml:"open-loop,omitempty"`              // a rate of requests, in place of think
+	Name       string        `toml:"name"`                             // of package workloads
+	Keys       int           `toml:"keys"`                             // registers
+	Counters   int           `toml:"counters"`                         // counters
+	Hot        int           `toml:"hot" effect:"draw"`                // of each, how many are hot
+	HotPercent int           `toml:"hot-percent" effect:"draw"`        // of the operations go to hot keys
+	Think      spec.Duration `toml:"think"`                            // mean pause after an answer; "0s": none, a closed loop
+	Mix        Mix           `toml:"mix" effect:"draw"`                // weights of operations on registers
+	Registers  int           `toml:"registers" effect:"draw"`          // weights of the parts of "mixed"
+	Increments int           `toml:"increments" effect:"draw"`         //
+	Sets       int           `toml:"sets" effect:"draw"`               //
+	Txn        Txn           `toml:"txn" effect:"draw"`                // what transactions consist of, in workloads that have them
+	SQL        bool          `toml:"sql" effect:"draw"`                // transactions are SQL statements on a table with two indexes, read by either
+	Timeout    spec.Duration `toml:"client-timeout" effect:"limit"`    // of a client for one request
+	Fixture    bool          `toml:"fixture,omitempty"`                // the cluster starts with the tables of "tpcc", "sysbench" or "ycsb"
+	TPCC       TPCC          `toml:"tpcc,omitempty" effect:"draw"`     // size and pace of "tpcc"
+	YCSB       YCSB          `toml:"ycsb,omitempty" effect:"draw"`     // size and mixture of "ycsb"
+	Sysbench   Sysbench      `toml:"sysbench,omitempty" effect:"draw"` // size and scripts of "sysbench"
+	Replay     SerialReplay  `toml:"replay,omitempty" effect:"draw"`   // mixture of "replay"
+	Pgbench    *Pgbench      `toml:"pgbench,omitempty"`                // schema and scripts of "pgbench"
+	OpenLoop   OpenLoop      `toml:"open-loop,omitempty"`              // a rate of requests, in place of think
 
 	// Swarm pins choices of each round of "adversary", "engine", "mvcc" or "evaluation". Comparison
 	// and Recording replace generated SQL. simulate keep writes them.
@@ -142,34 +141,34 @@ type Mix struct {
 
 // Txn is what transactions consist of.
 type Txn struct {
-	Ops         int      `toml:"ops"`          // of a transaction, at most
-	Read        int      `toml:"read"`         // weights of operations
-	Write       int      `toml:"write"`        //
-	CAS         int      `toml:"cas"`          //
-	InitPut     int      `toml:"init-put"`     //
-	Delete      int      `toml:"delete"`       //
-	DeleteRange int      `toml:"delete-range"` //
-	Scan        int      `toml:"scan"`         //
-	Reverse     int      `toml:"reverse-scan"` //
-	Limited     int      `toml:"limited-scan"` // of a few rows
-	Add         int      `toml:"add"`          // an element to a set
-	Increment   int      `toml:"increment"`    // a counter
-	Shared      int      `toml:"shared"`       // of 100 reads lock what they read
-	Exclusive   int      `toml:"exclusive"`    //
-	ReadOnly    int      `toml:"read-only"`    // of 100 transactions
-	Past        int      `toml:"past"`         // of 100 read at an earlier timestamp
-	Nested      int      `toml:"nested"`       // of 100 have savepoints within savepoints
-	Alone       int      `toml:"alone"`        // of 100 are an operation outside of any transaction
-	Long        int      `toml:"long"`         // of 100 pause between operations
-	Pause       Duration `toml:"pause"`        // mean of such a pause
-	Vanish      int      `toml:"vanish"`       // of 1,000 clients stop talking in the middle
-	Away        Duration `toml:"away"`         // mean time for which they do
-	Low         int      `toml:"low"`          // of 100 transactions have a low priority
-	High        int      `toml:"high"`         // and a high one
-	Again       int      `toml:"again"`        // of 100 operations come back to a key of their transaction
-	Fixed       int      `toml:"fixed"`        // of 100 fix their timestamp in the middle
-	PerKey      int      `toml:"per-key"`      // appends, after which a list gives way to another
-	CommitWait  bool     `toml:"commit-wait"`  // commits are waited out, and order in real time is judged across keys
+	Ops         int           `toml:"ops"`          // of a transaction, at most
+	Read        int           `toml:"read"`         // weights of operations
+	Write       int           `toml:"write"`        //
+	CAS         int           `toml:"cas"`          //
+	InitPut     int           `toml:"init-put"`     //
+	Delete      int           `toml:"delete"`       //
+	DeleteRange int           `toml:"delete-range"` //
+	Scan        int           `toml:"scan"`         //
+	Reverse     int           `toml:"reverse-scan"` //
+	Limited     int           `toml:"limited-scan"` // of a few rows
+	Add         int           `toml:"add"`          // an element to a set
+	Increment   int           `toml:"increment"`    // a counter
+	Shared      int           `toml:"shared"`       // of 100 reads lock what they read
+	Exclusive   int           `toml:"exclusive"`    //
+	ReadOnly    int           `toml:"read-only"`    // of 100 transactions
+	Past        int           `toml:"past"`         // of 100 read at an earlier timestamp
+	Nested      int           `toml:"nested"`       // of 100 have savepoints within savepoints
+	Alone       int           `toml:"alone"`        // of 100 are an operation outside of any transaction
+	Long        int           `toml:"long"`         // of 100 pause between operations
+	Pause       spec.Duration `toml:"pause"`        // mean of such a pause
+	Vanish      int           `toml:"vanish"`       // of 1,000 clients stop talking in the middle
+	Away        spec.Duration `toml:"away"`         // mean time for which they do
+	Low         int           `toml:"low"`          // of 100 transactions have a low priority
+	High        int           `toml:"high"`         // and a high one
+	Again       int           `toml:"again"`        // of 100 operations come back to a key of their transaction
+	Fixed       int           `toml:"fixed"`        // of 100 fix their timestamp in the middle
+	PerKey      int           `toml:"per-key"`      // appends, after which a list gives way to another
+	CommitWait  bool          `toml:"commit-wait"`  // commits are waited out, and order in real time is judged across keys
 
 	Patient int `toml:"patient,omitzero"` // of 100 transactions have no client time-out
 }
@@ -178,10 +177,10 @@ type Txn struct {
 type Checks struct {
 	// Liveness is the time from healing to the first success on every key, with
 	// default knobs.
-	Liveness Duration `toml:"liveness"`
+	Liveness spec.Duration `toml:"liveness"`
 	// Placement is the time from healing within which every range must have its copies
 	// where they belong, with default knobs. 0: copies stay where they are.
-	Placement Duration `toml:"placement,omitzero"`
+	Placement spec.Duration `toml:"placement,omitzero"`
 	// Invariants has package cluster look into the nodes while they run.
 	Invariants bool `toml:"invariants"`
 	// Programs judges the transactions of SQL clients by what their gateways saw them read and write. Those of a live session are
@@ -196,19 +195,19 @@ type Checks struct {
 
 // Default is what a file's omissions mean.
 func Default() *Scenario {
-	p := workloads.Defaults()
+	p := driver.Defaults()
 	m := p.Mix
 	s := &Scenario{
-		Duration: Duration(60 * time.Second), Settle: Duration(60 * time.Second),
+		Duration: spec.Duration(60 * time.Second), Settle: spec.Duration(60 * time.Second),
 		Topology: Topology{Ranges: 12, Replicas: 3},
-		Workload: Workload{Name: "mixed", Keys: p.Keys, Counters: p.Counters, Hot: p.Hot, HotPercent: p.HotPercent, Think: Duration(p.Think),
+		Workload: Workload{Name: "mixed", Keys: p.Keys, Counters: p.Counters, Hot: p.Hot, HotPercent: p.HotPercent, Think: spec.Duration(p.Think),
 			Mix:       Mix{m.Read, m.Write, m.CAS, m.Delete, m.Scan, m.Reverse, m.Batch, m.Past},
-			Registers: p.Registers, Increments: p.Increments, Sets: p.Sets, Txn: txnOf(p.Txn), Timeout: Duration(5 * time.Second)},
-		Faults: Faults{Families: []string{}, Strength: 3, From: Duration(5 * time.Second), To: Duration(40 * time.Second), Plan: []string{}, Expect: "safe"},
-		Clocks: Clocks{MaxOffset: Duration(500 * time.Millisecond), Spread: 900_000},
-		Checks: Checks{Liveness: Duration(20 * time.Second), Invariants: true},
-		Disk:   Disk{Profile: "nvme"},
-		Knobs:  Knobs{Set: map[string]Setting{}},
+			Registers: p.Registers, Increments: p.Increments, Sets: p.Sets, Txn: txnOf(p.Txn), Timeout: spec.Duration(5 * time.Second)},
+		Faults: spec.Faults{Families: []string{}, Strength: 3, From: spec.Duration(5 * time.Second), To: spec.Duration(40 * time.Second), Plan: []string{}, Expect: "safe"},
+		Clocks: spec.Clocks{MaxOffset: spec.Duration(500 * time.Millisecond), Spread: 900_000},
+		Checks: Checks{Liveness: spec.Duration(20 * time.Second), Invariants: true},
+		Disk:   spec.Disk{Profile: "nvme"},
+		Knobs:  spec.Knobs{Set: map[string]spec.Setting{}},
 	}
 	s.loaded = loadedFrom(s.Spec())
 	return s
@@ -221,7 +220,7 @@ func (s *Scenario) OneRegion(nodes int) *Scenario {
 	if nodes < 3 { // two voters are no valid placement
 		replicas = 1
 	}
-	one.Topology = Topology{Ranges: s.Topology.Ranges, Replicas: replicas, Regions: []Region{{Name: "us-east", Zones: []string{"a"}, Nodes: nodes, Clients: 1}}}
+	one.Topology = Topology{Ranges: s.Topology.Ranges, Replicas: replicas, Regions: []spec.Region{{Name: "us-east", Zones: []string{"a"}, Nodes: nodes, Clients: 1}}}
 	one.Faults.Plan, one.Clocks.Offsets, one.Vary.Variation = []string{}, nil, spec.Variation{}
 	one.Network.RoundTrips, one.Faults.Original = nil, nil
 	one.Vary.Layout = false
@@ -229,7 +228,7 @@ func (s *Scenario) OneRegion(nodes int) *Scenario {
 }
 
 // speaksSQL reports whether clients speak SQL.
-func (s *Scenario) speaksSQL() bool { return s.Workload.SQL || workloads.SpeaksSQL(s.Workload.Name) }
+func (s *Scenario) speaksSQL() bool { return s.Workload.SQL || Workloads().SpeaksSQL(s.Workload.Name) }
 
 // judgesPrograms reports whether the scenario's own clients need the check programs.
 func (s *Scenario) judgesPrograms() bool {
@@ -237,7 +236,7 @@ func (s *Scenario) judgesPrograms() bool {
 }
 
 // Params are the workload's, with a slot for each range.
-func (s *Scenario) Params() workloads.Params {
+func (s *Scenario) Params() driver.Params {
 	w, m := s.Workload, s.Workload.Mix
 	if w.Hot == 0 {
 		w.Hot = -1 // a workload takes 0 for its default
@@ -245,21 +244,21 @@ func (s *Scenario) Params() workloads.Params {
 	if w.Think == 0 {
 		w.Think = -1
 	}
-	return workloads.Params{Slots: s.Topology.Ranges, Keys: w.Keys, Counters: w.Counters, Hot: w.Hot, HotPercent: w.HotPercent,
+	return driver.Params{Slots: s.Topology.Ranges, Keys: w.Keys, Counters: w.Counters, Hot: w.Hot, HotPercent: w.HotPercent,
 		SurviveRegion: s.Topology.Survive == "region",
 		Think:         time.Duration(w.Think), Registers: w.Registers, Increments: w.Increments, Sets: w.Sets, Txn: w.Txn.params(), TPCC: tpcc.Options(w.TPCC), YCSB: ycsb.Options(w.YCSB), Sysbench: sysbench.Options(w.Sysbench), Replay: driver.Replay(w.Replay), Pgbench: w.Pgbench.params(), Preloaded: w.Fixture, OpenLoop: w.openLoop(), Benchmark: s.isBenchmark(),
-		Comparison: w.Comparison, Recording: string(w.Recording), Mix: workloads.Mix{Read: m.Read, Write: m.Write, CAS: m.CAS, Delete: m.Delete, Scan: m.Scan, Reverse: m.Reverse, Batch: m.Batch, Past: m.Past}}
+		Comparison: w.Comparison, Recording: string(w.Recording), Mix: driver.Mix{Read: m.Read, Write: m.Write, CAS: m.CAS, Delete: m.Delete, Scan: m.Scan, Reverse: m.Reverse, Batch: m.Batch, Past: m.Past}}
 }
 
-func txnOf(x workloads.Txn) Txn {
+func txnOf(x driver.Txn) Txn {
 	return Txn{Ops: x.Ops, Read: x.Read, Write: x.Write, CAS: x.CAS, InitPut: x.InitPut, Delete: x.Delete, DeleteRange: x.DeleteRange,
 		Scan: x.Scan, Reverse: x.Reverse, Limited: x.Limited, Add: x.Add, Increment: x.Increment, Shared: x.Shared, Exclusive: x.Exclusive,
-		ReadOnly: x.ReadOnly, Past: x.Past, Nested: x.Nested, Alone: x.Alone, Long: x.Long, Pause: Duration(x.Pause),
-		Vanish: x.Vanish, Away: Duration(x.Away), Low: x.Low, High: x.High, Again: x.Again, Fixed: x.Fixed, PerKey: x.PerKey, CommitWait: x.CommitWait, Patient: x.Patient}
+		ReadOnly: x.ReadOnly, Past: x.Past, Nested: x.Nested, Alone: x.Alone, Long: x.Long, Pause: spec.Duration(x.Pause),
+		Vanish: x.Vanish, Away: spec.Duration(x.Away), Low: x.Low, High: x.High, Again: x.Again, Fixed: x.Fixed, PerKey: x.PerKey, CommitWait: x.CommitWait, Patient: x.Patient}
 }
 
-func (x Txn) params() workloads.Txn {
-	return workloads.Txn{Ops: x.Ops, Read: x.Read, Write: x.Write, CAS: x.CAS, InitPut: x.InitPut, Delete: x.Delete, DeleteRange: x.DeleteRange,
+func (x Txn) params() driver.Txn {
+	return driver.Txn{Ops: x.Ops, Read: x.Read, Write: x.Write, CAS: x.CAS, InitPut: x.InitPut, Delete: x.Delete, DeleteRange: x.DeleteRange,
 		Scan: x.Scan, Reverse: x.Reverse, Limited: x.Limited, Add: x.Add, Increment: x.Increment, Shared: x.Shared, Exclusive: x.Exclusive,
 		ReadOnly: x.ReadOnly, Past: x.Past, Nested: x.Nested, Alone: x.Alone, Long: x.Long, Pause: time.Duration(x.Pause),
 		Vanish: x.Vanish, Away: time.Duration(x.Away), Low: x.Low, High: x.High, Again: x.Again, Fixed: x.Fixed, PerKey: x.PerKey, CommitWait: x.CommitWait, Patient: x.Patient}

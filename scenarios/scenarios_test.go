@@ -13,10 +13,10 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
-	"simulacrum/workloads"
+	"simulacrum/simtest/spec"
 )
 
 var testProbes = []env.Probe{"append written, before sync", "lease applied", "sql: step of a schema change, before its commit", "storage: batch written, before sync",
@@ -136,7 +136,7 @@ func TestResolve(t *testing.T) {
 			if s.Knobs.Perturb && perturbed < 20*seeds {
 				t.Errorf("only %d knobs a run differ", perturbed/seeds)
 			}
-			t.Logf("%d faults a run, a quorum of everything for %s of the window", faults/seeds, Percent(available))
+			t.Logf("%d faults a run, a quorum of everything for %s of the window", faults/seeds, spec.Percent(available))
 		})
 	}
 }
@@ -154,7 +154,7 @@ func check(t *testing.T, r *Resolved) {
 	if s.Faults.Expect == "available" && r.Budget.Share(0, r.Healed) != 1_000_000 {
 		t.Errorf("%s, seed %d is not available\n%s%s", s.Name, r.Seed, r.Plan, r.Budget)
 	}
-	if _, err := workloads.New(s.Workload.Name, r.Params); err != nil {
+	if _, err := Workloads().New(s.Workload.Name, r.Params); err != nil {
 		t.Error(err)
 	}
 	if r.Duration < r.Healed+r.Liveness {
@@ -187,7 +187,7 @@ func TestLivenessAllowsForSilentClients(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			s.Knobs.Set = map[string]Setting{name: {N: int64(idle)}}
+			s.Knobs.Set = map[string]spec.Setting{name: {N: int64(idle)}}
 			r, err := s.Resolve(1, knobs, nil)
 			if err != nil {
 				t.Fatal(err)

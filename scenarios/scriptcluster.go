@@ -7,10 +7,10 @@ import (
 
 	"simulacrum/cluster/replaydb"
 	"simulacrum/db/server"
+	"simulacrum/internal/sqlgen/repro"
+	"simulacrum/internal/sqlgen/serial"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/spec"
-	"simulacrum/workloads/repro"
-	"simulacrum/workloads/serial"
 )
 
 // ResolveCluster returns the cluster that a SQL script declares, and the index of its gateway.
@@ -26,7 +26,7 @@ func ResolveCluster(c repro.Cluster, seed uint64) (r *Resolved, gateway int, err
 		for i := range region.Zones {
 			zones = append(zones, string(rune('a'+i)))
 		}
-		s.Topology.Regions = append(s.Topology.Regions, Region{Name: region.Name, Zones: zones, Nodes: 1, Clients: 1})
+		s.Topology.Regions = append(s.Topology.Regions, spec.Region{Name: region.Name, Zones: zones, Nodes: 1, Clients: 1})
 	}
 	for _, k := range c.Knobs {
 		var value spec.Setting

@@ -6,8 +6,8 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"simulacrum/internal/app/outside"
 	"simulacrum/nemesis"
-	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/shrink"
 	"simulacrum/simtest/spec"
@@ -33,11 +33,11 @@ type section struct {
 	} `toml:"topology"`
 	Workload Workload `toml:"workload"`
 	Checks   struct {
-		Placement  Duration `toml:"placement,omitzero"`
-		Invariants bool     `toml:"invariants"`
-		Programs   bool     `toml:"programs,omitempty"`
-		Events     []string `toml:"events,omitempty"`
-		Always     []string `toml:"always,omitempty"`
+		Placement  spec.Duration `toml:"placement,omitzero"`
+		Invariants bool          `toml:"invariants"`
+		Programs   bool          `toml:"programs,omitempty"`
+		Events     []string      `toml:"events,omitempty"`
+		Always     []string      `toml:"always,omitempty"`
 	} `toml:"checks"`
 	Upgrade *Upgrade `toml:"upgrade"`
 	Races   *Races   `toml:"races,omitempty" effect:"event"`
@@ -112,8 +112,8 @@ func Parse(text string) (*Scenario, error) {
 func (c *section) Complete(s *spec.Scenario, given spec.Given) {
 	// A run that is shorter than the default fault window gets a window in proportion.
 	if usual := Default(); 0 < s.Duration && s.Duration < usual.Faults.To {
-		scale := func(t Duration) Duration {
-			return Duration((time.Duration(t) * time.Duration(s.Duration/1e6) / time.Duration(usual.Duration/1e6)).Truncate(time.Millisecond))
+		scale := func(t spec.Duration) spec.Duration {
+			return spec.Duration((time.Duration(t) * time.Duration(s.Duration/1e6) / time.Duration(usual.Duration/1e6)).Truncate(time.Millisecond))
 		}
 		s.DefaultWindow(scale(usual.Faults.From), scale(usual.Faults.To), given)
 	}

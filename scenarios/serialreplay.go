@@ -10,9 +10,9 @@ import (
 	"simulacrum/cluster/replaydb"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
-	"simulacrum/workloads"
+	"simulacrum/internal/sqlgen/serial"
+	"simulacrum/workloads/driver"
 	"simulacrum/workloads/replay"
-	"simulacrum/workloads/serial"
 )
 
 // SerialReplay configures the workload "replay": see driver.Replay.
@@ -26,7 +26,7 @@ type SerialReplay struct {
 
 // referenceFor returns the reference on which a run is replayed, or nil if its workload has no
 // replay. With a URL it restricts the workload to PostgreSQL's dialect.
-func referenceFor(s *Scenario, workload workloads.Workload, url string) (*serial.Reference, error) {
+func referenceFor(s *Scenario, workload driver.Workload, url string) (*serial.Reference, error) {
 	w, ok := workload.(*replay.Workload)
 	switch {
 	case !ok && url != "":

@@ -6,8 +6,8 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
 )
 
 // TestReplayOnPostgres replays a run on a real PostgreSQL, as -reference does.

@@ -10,7 +10,7 @@ import (
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // shortTailRun returns a run in three regions whose faults heal at 25 s, and that has not begun.
@@ -96,6 +96,6 @@ func TestWorkloadWithoutKeysKeepsItsTail(t *testing.T) {
 	}
 }
 
-type withoutKeys struct{ workloads.Workload }
+type withoutKeys struct{ driver.Workload }
 
 func (withoutKeys) Universe() []string { return []string{"tables"} }

@@ -8,7 +8,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // In the second half of each fault, the clients outside a lost region reach at least half of the rate

@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/simtest/spec"
 )
 
 // What a failure takes is found among much that it does not take, in few runs. What the scenario
@@ -26,22 +27,22 @@ func TestShrink(t *testing.T) {
 	}
 	whole := r.Pin()
 	whole.Faults.Plan = append(whole.Faults.Plan, "at T+9.000s crash n2 for 500ms times=9 every=2s", "at T+11.000s pause n3 for 1s")
-	whole.Knobs.Set["txn.cleanup.delay"] = Setting{N: 7, Time: true}
+	whole.Knobs.Set["txn.cleanup.delay"] = spec.Setting{N: 7, Time: true}
 	runs := 0
 	least := Shrink(whole, func(s *Scenario) bool {
 		runs++
 		crashes := slices.ContainsFunc(s.Faults.Plan, func(f string) bool { return strings.Contains(f, "crash n2 for 500ms times=") })
 		pauses := slices.Contains(s.Faults.Plan, "at T+11.000s pause n3 for 1s")
-		return crashes && pauses && s.Knobs.Set["txn.cleanup.delay"].N == 7 && s.Duration > Duration(13*time.Second)
+		return crashes && pauses && s.Knobs.Set["txn.cleanup.delay"].N == 7 && s.Duration > spec.Duration(13*time.Second)
 	})
 	want := []string{"at T+9.000s crash n2 for 500ms times=2 every=2s", "at T+11.000s pause n3 for 1s"}
 	knobs := slices.Sorted(maps.Keys(least.Knobs.Set))
 	// All but the last are kept for the bound on placement.
 	wantKnobs := []string{"allocator.interval", "replicagc.interval", "server.publish", "store.dead.after", "store.suspect.for", "txn.cleanup.delay"}
-	if !slices.Equal(least.Faults.Plan, want) || !slices.Equal(knobs, wantKnobs) || least.Duration > Duration(16*time.Second) {
+	if !slices.Equal(least.Faults.Plan, want) || !slices.Equal(knobs, wantKnobs) || least.Duration > spec.Duration(16*time.Second) {
 		t.Errorf("what is left:\n%s", least)
 	}
-	if slices.Max(least.Clocks.Offsets) != 0 || slices.ContainsFunc(least.Topology.Regions, func(r Region) bool { return r.Clients > 1 }) {
+	if slices.Max(least.Clocks.Offsets) != 0 || slices.ContainsFunc(least.Topology.Regions, func(r spec.Region) bool { return r.Clients > 1 }) {
 		t.Errorf("clocks and clients are left:\n%s", least)
 	}
 	t.Logf("%d faults and %d knobs, %d runs", len(whole.Faults.Plan), len(whole.Knobs.Set), runs)

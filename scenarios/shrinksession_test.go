@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"simulacrum/internal/soak"
-	"simulacrum/scenarios/outside"
+	"simulacrum/internal/app/outside"
+	"simulacrum/internal/host/soak"
 )
 
 // A recorded session shrinks to the connections and faults without which it does not fail.

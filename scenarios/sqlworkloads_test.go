@@ -6,7 +6,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 const overSQL = `name = "over-sql"

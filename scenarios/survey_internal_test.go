@@ -7,6 +7,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/nemesis"
+	"simulacrum/simtest/spec"
 )
 
 // happened is a run in which the plan of a scenario was carried out, and nobody looked where
@@ -19,7 +20,7 @@ func happened(t *testing.T, scenario string, knobs map[string]int64) (*run, *Res
 	}
 	s.Faults.Families = nil
 	for name, v := range knobs {
-		s.Knobs.Set[name] = Setting{N: v}
+		s.Knobs.Set[name] = spec.Setting{N: v}
 	}
 	r, err := FromSpec(s.Spec().AsWritten()).Resolve(1, testKnobs(), nil)
 	if err != nil {

@@ -6,13 +6,12 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/db/server"
+	"simulacrum/internal/app/outside"
 	"simulacrum/nemesis"
 	"simulacrum/scenarios/internal/external"
-	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
-	"simulacrum/workloads"
 )
 
 // Database is the database as a system under test. It implements harness.System for the scenarios
@@ -49,7 +48,7 @@ func (d Database) Prepare(s *spec.Scenario, q runs.Request) (*harness.Setup, err
 		return setup, app.Prepare(setup)
 	}
 	if record == "" {
-		files, err := workloads.Inputs(r.Scenario.Workload.Name)
+		files, err := Workloads().Inputs(r.Scenario.Workload.Name)
 		if err != nil {
 			return nil, harness.UsageError(err)
 		}

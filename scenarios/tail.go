@@ -10,7 +10,6 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
-	"simulacrum/workloads"
 	"simulacrum/workloads/driver"
 )
 
@@ -133,7 +132,7 @@ func recovered(h *history.History, universe []string, healed, now int64) bool {
 		}
 		for _, a := range op.Actions {
 			if checker.Answered(op) {
-				served[workloads.Part(a.Key)] = true
+				served[driver.Part(a.Key)] = true
 				delete(failing, a.Key)
 			} else {
 				failing[a.Key] = true
@@ -145,7 +144,7 @@ func recovered(h *history.History, universe []string, healed, now int64) bool {
 			return false
 		}
 	}
-	return len(failing) == 0 && len(served) > 0 && !slices.ContainsFunc(universe, func(key string) bool { return !served[workloads.Part(key)] })
+	return len(failing) == 0 && len(served) > 0 && !slices.ContainsFunc(universe, func(key string) bool { return !served[driver.Part(key)] })
 }
 
 // overtimeStep is how long clients work between two looks at the workload's quota.

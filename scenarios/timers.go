@@ -3,9 +3,10 @@ package scenarios
 import (
 	"time"
 
-	"simulacrum/internal/availability"
+	"simulacrum/internal/verdict/availability"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
+	"simulacrum/simtest/spec"
 )
 
 // failoverTimers are the steps of a failover, with the knobs of one run.
@@ -40,7 +41,7 @@ func (r *Resolved) failoverTimers(knobs []*env.Knob) failoverTimers {
 // longestRoundTrip returns the longest round trip between two nodes without faults.
 func (r *Resolved) longestRoundTrip() time.Duration {
 	n := r.Scenario.Network
-	longest := time.Duration(max(Duration(2*time.Millisecond), n.Zones, n.Racks, n.Local))
+	longest := time.Duration(max(spec.Duration(2*time.Millisecond), n.Zones, n.Racks, n.Local))
 	for _, trip := range r.RoundTrips() {
 		longest = max(longest, trip.Max)
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/cputime"
+	"simulacrum/internal/host/cputime"
 	"simulacrum/nemesis"
 )
 

@@ -10,7 +10,6 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"simulacrum/cluster/invariants"
-	"simulacrum/workloads"
 	"simulacrum/workloads/pgbench"
 )
 
@@ -71,7 +70,7 @@ func rangeEventNames() (names []string) {
 }
 
 func (s *Scenario) validateWorkload() (toml.Key, error) {
-	if _, err := workloads.New(s.Workload.Name, s.Params()); err != nil && !s.Workload.Pgbench.hasUnreadFiles() { // Load validates again
+	if _, err := Workloads().New(s.Workload.Name, s.Params()); err != nil && !s.Workload.Pgbench.hasUnreadFiles() { // Load validates again
 		return toml.Key{"workload"}, err
 	}
 	switch w := s.Workload; {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"simulacrum/checker"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 func TestTimeoutsWithoutFaults(t *testing.T) {

@@ -8,7 +8,6 @@ import (
 
 	"simulacrum/scenarios/internal/scripts"
 	"simulacrum/simtest/spec"
-	"simulacrum/workloads"
 )
 
 var _ spec.Warner = (*section)(nil)
@@ -29,12 +28,12 @@ func (c *section) WarnOfUnusedKeys(s *spec.Scenario, given spec.Given) {
 			s.Warn("the rate does not reach ramp-to = %d: the ramp ends at T+%s, after the duration, %s", l.RampTo, end, s.Duration)
 		}
 	}
-	if slices.ContainsFunc(c.pace().Bursts, func(at Duration) bool { return at > s.Duration }) {
+	if slices.ContainsFunc(c.pace().Bursts, func(at spec.Duration) bool { return at > s.Duration }) {
 		s.Warn("pace.bursts has times after the duration, %s", s.Duration)
 	}
 	if w.Pgbench != nil && slices.ContainsFunc(w.Pgbench.Schedule, func(line string) bool {
 		start, _ := scripts.ParseStart(line)
-		return Duration(start.At) > s.Duration
+		return spec.Duration(start.At) > s.Duration
 	}) {
 		s.Warn("workload.pgbench.schedule has times after the duration, %s", s.Duration)
 	}
@@ -63,8 +62,8 @@ func (w Workload) warnOfUnreadKeys(s *spec.Scenario) {
 		return
 	}
 	// These belong to the run, or are refused for a workload that cannot use them.
-	reads := append(workloads.Reads(w.Name), "name", "client-timeout", "root-password", "fixture", "open-loop")
-	if !workloads.SpeaksSQL(w.Name) || s.Faults.Probes { // it also admits the probes of SQL to the draws
+	reads := append(Workloads().Reads(w.Name), "name", "client-timeout", "root-password", "fixture", "open-loop")
+	if !Workloads().SpeaksSQL(w.Name) || s.Faults.Probes { // it also admits the probes of SQL to the draws
 		reads = append(reads, "sql")
 	}
 	for _, k := range s.ChangedKeys() {

@@ -5,7 +5,7 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"simulacrum/internal/modpath"
+	"simulacrum/internal/base/modpath"
 )
 
 // Finding is a panic in simulated code, or the kernel's own complaint.

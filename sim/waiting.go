@@ -6,7 +6,7 @@ import (
 	"runtime"
 	"strings"
 
-	"simulacrum/internal/modpath"
+	"simulacrum/internal/base/modpath"
 )
 
 // WaitingTask describes a task that is parked.

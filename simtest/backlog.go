@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"simulacrum/internal/availability"
+	"simulacrum/internal/verdict/availability"
 )
 
 // backlog estimates when the members were busy with the operator's requests. A request continues after

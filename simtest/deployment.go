@@ -8,9 +8,9 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/checker/report"
-	"simulacrum/internal/availability"
-	"simulacrum/internal/plant"
+	"simulacrum/internal/verdict/availability"
+	"simulacrum/internal/verdict/plant"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"

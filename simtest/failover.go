@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/internal/availability"
+	"simulacrum/internal/verdict/availability"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/spec"

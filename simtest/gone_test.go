@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"simulacrum/checker/history"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/run"

@@ -9,7 +9,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/internal/guarantee/guaranteetest"
+	"simulacrum/internal/verdict/guarantee/guaranteetest"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/internal/analysis"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
-	"simulacrum/internal/guarantee/guaranteetest"
+	"simulacrum/internal/verdict/guarantee/guaranteetest"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/run"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"simulacrum/internal/plant"
+	"simulacrum/internal/verdict/plant"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/spec"
 )

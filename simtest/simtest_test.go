@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
-	_ "simulacrum/internal/roomy"
-	"simulacrum/internal/soak"
+	_ "simulacrum/internal/host/roomy"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/run"
 )

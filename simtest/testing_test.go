@@ -11,7 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/run"

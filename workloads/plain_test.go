@@ -1,6 +1,10 @@
 package workloads
 
-import "testing"
+import (
+	"testing"
+
+	"simulacrum/workloads/kv"
+)
 
 // Balances are told without the number of their version, and nothing else changes.
 func TestPlain(t *testing.T) {
@@ -12,7 +16,7 @@ func TestPlain(t *testing.T) {
 		"r s00/acct/000 = 16777316 @1767225605701944977,2":  "r s00/acct/000 = 100 @1767225605701944977,2",
 		"s00/acct/000:100, s00/reg/000 16777316, 176722560": "s00/acct/000:100, s00/reg/000 16777316, 176722560",
 	} {
-		if got := Plain(text); got != want {
+		if got := kv.Plain(text); got != want {
 			t.Errorf("%q became %q, want %q", text, got, want)
 		}
 	}

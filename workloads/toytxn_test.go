@@ -11,6 +11,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
 )
 
 // toyTxn is a transaction of the store: it reads a snapshot, keeps its writes to
@@ -18,7 +19,7 @@ import (
 // serializable, unless the store's defect says otherwise.
 type toyTxn struct {
 	e     *endpoint
-	snap  Timestamp
+	snap  driver.Timestamp
 	past  bool
 	reads []toySpan
 	log   []toyWrite
@@ -33,19 +34,19 @@ type toyWrite struct {
 	value []byte
 }
 
-func (s *store) tick() Timestamp {
-	ts := Timestamp{Wall: int64(s.s.Now())}
+func (s *store) tick() driver.Timestamp {
+	ts := driver.Timestamp{Wall: int64(s.s.Now())}
 	if !s.last.Less(ts) {
-		ts = Timestamp{Wall: s.last.Wall, Logical: s.last.Logical + 1}
+		ts = driver.Timestamp{Wall: s.last.Wall, Logical: s.last.Logical + 1}
 	}
 	s.last = ts
 	return ts
 }
 
 // Txn implements Txns.
-func (e *endpoint) Txn(t env.Task, o TxnOptions, fn func(Tx) error) (TxnResult, error) {
+func (e *endpoint) Txn(t env.Task, o driver.TxnOptions, fn func(driver.Tx) error) (driver.TxnResult, error) {
 	for attempt := 1; ; attempt++ {
-		x := &toyTxn{e: e, snap: o.At, past: o.At != (Timestamp{})}
+		x := &toyTxn{e: e, snap: o.At, past: o.At != (driver.Timestamp{})}
 		if !x.past || e.defect == "the past is now" {
 			x.snap = e.tick()
 		}
@@ -54,12 +55,12 @@ func (e *endpoint) Txn(t env.Task, o TxnOptions, fn func(Tx) error) (TxnResult, 
 		}
 		if err := fn(x); err != nil {
 			e.drop(x)
-			return TxnResult{}, fmt.Errorf("%w: %w", ErrFailed, err)
+			return driver.TxnResult{}, fmt.Errorf("%w: %w", driver.ErrFailed, err)
 		}
 		trouble := e.rng.IntN(100)
 		if err := t.Sleep(time.Duration(1+e.rng.IntN(10)) * time.Millisecond); err != nil || trouble == 0 {
 			e.drop(x)
-			return TxnResult{}, fmt.Errorf("timed out: %w", ErrAmbiguous)
+			return driver.TxnResult{}, fmt.Errorf("timed out: %w", driver.ErrAmbiguous)
 		}
 		if !x.valid() {
 			e.drop(x)
@@ -74,9 +75,9 @@ func (e *endpoint) Txn(t env.Task, o TxnOptions, fn func(Tx) error) (TxnResult, 
 			ts = o.At
 		}
 		if trouble == 1 {
-			return TxnResult{}, fmt.Errorf("timed out: %w", ErrAmbiguous)
+			return driver.TxnResult{}, fmt.Errorf("timed out: %w", driver.ErrAmbiguous)
 		}
-		return TxnResult{Commit: ts, Attempts: attempt, Gateway: "n1/1"}, nil
+		return driver.TxnResult{Commit: ts, Attempts: attempt, Gateway: "n1/1"}, nil
 	}
 }
 
@@ -113,7 +114,7 @@ func (x *toyTxn) valid() bool {
 	return true
 }
 
-func (x *toyTxn) apply(ts Timestamp) {
+func (x *toyTxn) apply(ts driver.Timestamp) {
 	s := x.e.store
 	final := map[string][]byte{}
 	var order []string
@@ -152,17 +153,17 @@ func (x *toyTxn) put(key, value []byte) {
 }
 
 // Do implements Tx.
-func (x *toyTxn) Do(t env.Task, ops ...Op) ([]OpResult, error) {
+func (x *toyTxn) Do(t env.Task, ops ...driver.Op) ([]driver.OpResult, error) {
 	if err := t.Sleep(time.Duration(1+x.e.rng.IntN(8)) * time.Millisecond); err != nil {
-		return nil, fmt.Errorf("%w: %v", ErrFailed, err)
+		return nil, fmt.Errorf("%w: %v", driver.ErrFailed, err)
 	}
-	var out []OpResult
+	var out []driver.OpResult
 	before := len(x.log)
 	for i, op := range ops {
 		r, actual := x.one(op)
 		if actual != nil {
 			x.log = x.log[:before]
-			return nil, &ConditionError{Index: i, Actual: *actual}
+			return nil, &driver.ConditionError{Index: i, Actual: *actual}
 		}
 		out = append(out, r)
 	}
@@ -170,59 +171,59 @@ func (x *toyTxn) Do(t env.Task, ops ...Op) ([]OpResult, error) {
 }
 
 // Commit implements Tx: the toy commits when fn has returned.
-func (x *toyTxn) Commit(t env.Task, ops ...Op) ([]OpResult, error) {
+func (x *toyTxn) Commit(t env.Task, ops ...driver.Op) ([]driver.OpResult, error) {
 	out, err := x.Do(t, ops...)
-	if cond := (*ConditionError)(nil); errors.As(err, &cond) {
-		return nil, fmt.Errorf("%w: a condition of the commit does not hold", ErrFailed)
+	if cond := (*driver.ConditionError)(nil); errors.As(err, &cond) {
+		return nil, fmt.Errorf("%w: a condition of the commit does not hold", driver.ErrFailed)
 	}
 	return out, err
 }
 
 // one does an operation; not nil is what a condition met.
-func (x *toyTxn) one(op Op) (r OpResult, actual *[]byte) {
+func (x *toyTxn) one(op driver.Op) (r driver.OpResult, actual *[]byte) {
 	if len(op.End) > 0 {
 		x.reads = append(x.reads, toySpan{string(op.Key), string(op.End)})
 		for _, key := range x.keys(op) {
-			r.Rows = append(r.Rows, Row{Key: []byte(key), Value: x.get(key)})
+			r.Rows = append(r.Rows, driver.Row{Key: []byte(key), Value: x.get(key)})
 		}
 		if op.Limit > 0 && int64(len(r.Rows)) > op.Limit && x.e.defect != "limits are ignored" {
 			r.Rows, r.More = r.Rows[:op.Limit], true
 		}
-		if op.Kind == DeleteRange {
+		if op.Kind == driver.DeleteRange {
 			for _, row := range r.Rows {
 				x.put(row.Key, nil)
 			}
-			r = OpResult{Int: int64(len(r.Rows))}
+			r = driver.OpResult{Int: int64(len(r.Rows))}
 		}
 		return r, nil
 	}
-	if op.Kind != Put && op.Kind != Delete {
+	if op.Kind != driver.Put && op.Kind != driver.Delete {
 		x.reads = append(x.reads, toySpan{key: string(op.Key)})
 	}
 	have := x.get(string(op.Key))
 	switch op.Kind {
-	case Get:
+	case driver.Get:
 		r.Value = have
-	case Put:
+	case driver.Put:
 		x.put(op.Key, op.Value)
-	case Delete:
+	case driver.Delete:
 		x.put(op.Key, nil)
-	case CPut, InitPut:
-		if !bytes.Equal(have, op.Expect) && !(op.Kind == InitPut && (have == nil || bytes.Equal(have, op.Value))) {
+	case driver.CPut, driver.InitPut:
+		if !bytes.Equal(have, op.Expect) && !(op.Kind == driver.InitPut && (have == nil || bytes.Equal(have, op.Value))) {
 			return r, &have
 		}
 		x.put(op.Key, op.Value)
-	case Increment:
-		old, _ := Decode(have)
+	case driver.Increment:
+		old, _ := driver.Decode(have)
 		n, _ := old.Int()
 		r.Int = n + op.Delta
-		x.put(op.Key, EncodeInt(r.Int))
+		x.put(op.Key, driver.EncodeInt(r.Int))
 	}
 	return r, nil
 }
 
 // keys returns the existing keys of a span, in the order of the scan.
-func (x *toyTxn) keys(op Op) []string {
+func (x *toyTxn) keys(op driver.Op) []string {
 	var all []string
 	for key := range x.e.versions {
 		all = append(all, key)
@@ -235,17 +236,17 @@ func (x *toyTxn) keys(op Op) []string {
 	all = slices.DeleteFunc(all, func(k string) bool { return k < string(op.Key) || k >= string(op.End) })
 	sort.Strings(all)
 	all = slices.DeleteFunc(slices.Compact(all), func(k string) bool { return x.get(k) == nil })
-	if op.Kind == ReverseScan {
+	if op.Kind == driver.ReverseScan {
 		slices.Reverse(all)
 	}
 	return all
 }
 
 // Savepoint implements Tx.
-func (x *toyTxn) Savepoint(env.Task) (Savepoint, error) { return len(x.log), nil }
+func (x *toyTxn) Savepoint(env.Task) (driver.Savepoint, error) { return len(x.log), nil }
 
 // RollbackTo implements Tx.
-func (x *toyTxn) RollbackTo(_ env.Task, s Savepoint) error {
+func (x *toyTxn) RollbackTo(_ env.Task, s driver.Savepoint) error {
 	if x.e.defect != "rollbacks are ignored" {
 		x.log = x.log[:s.(int)]
 	}
@@ -253,7 +254,7 @@ func (x *toyTxn) RollbackTo(_ env.Task, s Savepoint) error {
 }
 
 // Fix implements Tx: the toy writes later than it has read, and so cannot.
-func (x *toyTxn) Fix(env.Task) (Timestamp, error) { return Timestamp{}, ErrFailed }
+func (x *toyTxn) Fix(env.Task) (driver.Timestamp, error) { return driver.Timestamp{}, driver.ErrFailed }
 
 // applied lists all versions, as the watcher of a cluster does.
 func (s *store) applied() []checker.Version {
@@ -265,7 +266,7 @@ func (s *store) applied() []checker.Version {
 	var out []checker.Version
 	for _, k := range keys {
 		for _, v := range s.versions[k] {
-			value, err := Decode(v.value)
+			value, err := driver.Decode(v.value)
 			if err != nil {
 				panic(err)
 			}

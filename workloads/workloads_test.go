@@ -12,9 +12,9 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/internal/guarantee"
-	_ "simulacrum/internal/roomy"
-	"simulacrum/internal/soak"
+	_ "simulacrum/internal/host/roomy"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/verdict/guarantee"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
@@ -28,13 +28,13 @@ type store struct {
 	rng      *rand.Rand
 	versions map[string][]version
 	dirty    map[string][]byte // what open transactions have written
-	last     Timestamp
+	last     driver.Timestamp
 	defect   string
 	writes   int
 }
 
 type version struct {
-	ts    Timestamp
+	ts    driver.Timestamp
 	value []byte
 }
 
@@ -47,25 +47,25 @@ type endpoint struct {
 func (e *endpoint) Name() string    { return e.name }
 func (e *endpoint) Gateway() string { return "n1" }
 
-func (e *endpoint) Do(t env.Task, ops []Op, opt Options) (Result, error) {
+func (e *endpoint) Do(t env.Task, ops []driver.Op, opt driver.Options) (driver.Result, error) {
 	trouble := e.rng.IntN(100)
 	if trouble == 0 {
-		return Result{}, fmt.Errorf("no gateway: %w", ErrFailed)
+		return driver.Result{}, fmt.Errorf("no gateway: %w", driver.ErrFailed)
 	}
 	if err := t.Sleep(time.Duration(1+e.rng.IntN(40)) * time.Millisecond); err != nil || trouble == 1 {
-		return Result{}, fmt.Errorf("timed out: %w", ErrAmbiguous)
+		return driver.Result{}, fmt.Errorf("timed out: %w", driver.ErrAmbiguous)
 	}
-	if opt.AtTimestamp != (Timestamp{}) && e.defect == "the past is refused" {
-		return Result{}, fmt.Errorf("too long ago: %w", ErrFailed)
+	if opt.AtTimestamp != (driver.Timestamp{}) && e.defect == "the past is refused" {
+		return driver.Result{}, fmt.Errorf("too long ago: %w", driver.ErrFailed)
 	}
 	res, err := e.execute(ops, opt.AtTimestamp)
 	if t.Sleep(time.Duration(1+e.rng.IntN(40))*time.Millisecond) != nil || trouble == 2 {
-		return Result{}, fmt.Errorf("timed out: %w", ErrAmbiguous)
+		return driver.Result{}, fmt.Errorf("timed out: %w", driver.ErrAmbiguous)
 	}
 	return res, err
 }
 
-func (s *store) at(key []byte, ts Timestamp) []byte {
+func (s *store) at(key []byte, ts driver.Timestamp) []byte {
 	if s.defect == "old keys are forgotten" && s.forgotten(key) {
 		return nil
 	}
@@ -85,41 +85,41 @@ func (s *store) forgotten(key []byte) bool {
 	return s.s.Now() > sim.Time(12*time.Second) && len(list) > 0 && list[len(list)-1].ts.Wall < int64(6*time.Second)
 }
 
-func (s *store) execute(ops []Op, at Timestamp) (Result, error) {
+func (s *store) execute(ops []driver.Op, at driver.Timestamp) (driver.Result, error) {
 	ts := s.tick()
 	read := ts
-	if at != (Timestamp{}) {
+	if at != (driver.Timestamp{}) {
 		ts, read = at, at
 	} else if s.defect == "stale reads" && s.rng.IntN(20) == 0 {
-		read = Timestamp{Wall: ts.Wall - int64(300*time.Millisecond)}
+		read = driver.Timestamp{Wall: ts.Wall - int64(300*time.Millisecond)}
 	}
-	res := Result{Timestamp: ts}
+	res := driver.Result{Timestamp: ts}
 	writes := map[string][]byte{}
 	var order []string
 	put := func(key, value []byte) { writes[string(key)] = value; order = append(order, string(key)) }
 	for i, op := range ops {
-		var r OpResult
+		var r driver.OpResult
 		switch op.Kind {
-		case Get:
+		case driver.Get:
 			r.Value = s.at(op.Key, read)
-		case Put:
+		case driver.Put:
 			put(op.Key, op.Value)
-		case Delete:
+		case driver.Delete:
 			put(op.Key, nil)
-		case CPut:
+		case driver.CPut:
 			if actual := s.at(op.Key, ts); !bytes.Equal(actual, op.Expect) && s.defect != "blind cas" {
-				return Result{}, &ConditionError{Index: i, Actual: actual, Timestamp: ts}
+				return driver.Result{}, &driver.ConditionError{Index: i, Actual: actual, Timestamp: ts}
 			}
 			put(op.Key, op.Value)
-		case Increment:
-			old, _ := Decode(s.at(op.Key, ts))
+		case driver.Increment:
+			old, _ := driver.Decode(s.at(op.Key, ts))
 			n, _ := old.Int()
 			r.Int = n + op.Delta
 			if s.defect == "double increment" && s.rng.IntN(20) == 0 {
 				r.Int += op.Delta
 			}
-			put(op.Key, EncodeInt(r.Int))
-		case Scan, ReverseScan:
+			put(op.Key, driver.EncodeInt(r.Int))
+		case driver.Scan, driver.ReverseScan:
 			var keys []string
 			for k := range s.versions {
 				if k >= string(op.Key) && k < string(op.End) && s.at([]byte(k), read) != nil {
@@ -127,11 +127,11 @@ func (s *store) execute(ops []Op, at Timestamp) (Result, error) {
 				}
 			}
 			sort.Strings(keys)
-			if op.Kind == ReverseScan && s.defect != "scan order" {
+			if op.Kind == driver.ReverseScan && s.defect != "scan order" {
 				slices.Reverse(keys)
 			}
 			for _, k := range keys {
-				r.Rows = append(r.Rows, Row{Key: []byte(k), Value: s.at([]byte(k), read)})
+				r.Rows = append(r.Rows, driver.Row{Key: []byte(k), Value: s.at([]byte(k), read)})
 			}
 		}
 		res.Ops = append(res.Ops, r)
@@ -148,14 +148,14 @@ func (s *store) execute(ops []Op, at Timestamp) (Result, error) {
 
 // run has ten clients work for ten seconds, two of which die and come back. It also checks the
 // proof of each violation.
-func run(t *testing.T, seed uint64, name, defect string) (*history.History, []checker.Verdict, Final) {
+func run(t *testing.T, seed uint64, name, defect string) (*history.History, []checker.Verdict, driver.Final) {
 	t.Helper()
-	p := Params{Slots: 4, Keys: 12, Counters: 4, Think: soak.Size(50*time.Millisecond, 20*time.Millisecond), Txn: Defaults().Txn}
+	p := driver.Params{Slots: 4, Keys: 12, Counters: 4, Think: soak.Size(50*time.Millisecond, 20*time.Millisecond), Txn: driver.Defaults().Txn}
 	p.Txn.Away = 500 * time.Millisecond
 	if name == "registers" {
 		p.Txn.Add, p.Txn.Increment, p.Txn.Nested = 4, 4, 40
 	}
-	w, err := New(name, p)
+	w, err := Builtin().New(name, p)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,11 +164,11 @@ func run(t *testing.T, seed uint64, name, defect string) (*history.History, []ch
 	db := &store{s: s, rng: s.Rand("store"), versions: map[string][]version{}, dirty: map[string][]byte{}, defect: defect}
 	rec := history.NewRecorder()
 	begin, end := false, sim.Time(10*time.Second)
-	client := func(name string) *Client {
-		return &Client{KV: &endpoint{db, name}, Recorder: rec, Rand: s.Rand(name),
+	client := func(name string) *driver.Client {
+		return &driver.Client{KV: &endpoint{db, name}, Recorder: rec, Rand: s.Rand(name),
 			Now: func() int64 { return int64(s.Now()) }, Done: func() bool { return s.Now() >= end && begin }}
 	}
-	var final Final
+	var final driver.Final
 	s.Go("driver", func(task env.Task) {
 		if err := w.Setup(task, client("c0")); err != nil {
 			t.Error(err)
@@ -195,7 +195,7 @@ func run(t *testing.T, seed uint64, name, defect string) (*history.History, []ch
 		t.Fatal(f)
 	}
 	h := rec.History()
-	verdicts := w.Check(h, Context{Versions: db.applied()})
+	verdicts := w.Check(h, driver.Context{Versions: db.applied()})
 	for _, v := range verdicts {
 		checkProof(t, w, h, v)
 	}
@@ -206,8 +206,8 @@ func run(t *testing.T, seed uint64, name, defect string) (*history.History, []ch
 // show for it; dead clients leave operations open; the same seed gives the same
 // history. Idle clients ask the store for nothing, so nothing is served or judged.
 func TestHonestStore(t *testing.T) {
-	for _, name := range Names() {
-		if SpeaksSQL(name) || slices.Contains([]string{"calls", "engine", "mvcc", "evaluation", "concurrency", "raft-log", "adversary", "waits"}, name) {
+	for _, name := range Builtin().Names() {
+		if Builtin().SpeaksSQL(name) || slices.Contains([]string{"calls", "engine", "mvcc", "evaluation", "concurrency", "raft-log", "adversary", "waits"}, name) {
 			continue // the store has no SQL, transaction handles or engine; package scenarios runs these
 		}
 		slots := 4
@@ -335,7 +335,7 @@ func TestRefusedPastIsVacuous(t *testing.T) {
 
 // Batches and scans stay within one slot, so that no range boundary cuts them.
 func TestSplitsSeparateSlots(t *testing.T) {
-	w, err := New("mixed", Params{})
+	w, err := Builtin().New("mixed", driver.Params{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -356,15 +356,15 @@ func TestSplitsSeparateSlots(t *testing.T) {
 
 // Parameters that make no sense are refused with what would.
 func TestParams(t *testing.T) {
-	for _, p := range []Params{{Slots: 100}, {Keys: -1}, {Hot: 50}, {HotPercent: 101}, {Mix: Mix{Read: -1}}} {
-		if _, err := New("mixed", p); err == nil {
+	for _, p := range []driver.Params{{Slots: 100}, {Keys: -1}, {Hot: 50}, {HotPercent: 101}, {Mix: driver.Mix{Read: -1}}} {
+		if _, err := Builtin().New("mixed", p); err == nil {
 			t.Errorf("%+v was accepted", p)
 		}
 	}
-	if _, err := New("bank", Params{Keys: 1, Hot: -1}); err == nil || !strings.Contains(err.Error(), "at least 2") {
+	if _, err := Builtin().New("bank", driver.Params{Keys: 1, Hot: -1}); err == nil || !strings.Contains(err.Error(), "at least 2") {
 		t.Errorf("a bank with one account: %v", err)
 	}
-	if _, err := New("no such", Params{}); err == nil || !strings.Contains(err.Error(), "register") {
+	if _, err := Builtin().New("no such", driver.Params{}); err == nil || !strings.Contains(err.Error(), "register") {
 		t.Errorf("an unknown workload: %v", err)
 	}
 }
@@ -375,17 +375,17 @@ type unserved struct {
 	refusals int
 }
 
-func (u *unserved) Txn(t env.Task, o TxnOptions, fn func(Tx) error) (TxnResult, error) {
+func (u *unserved) Txn(t env.Task, o driver.TxnOptions, fn func(driver.Tx) error) (driver.TxnResult, error) {
 	if o.Name == "touch" && u.refusals > 0 {
 		u.refusals--
-		return TxnResult{}, ErrFailed
+		return driver.TxnResult{}, driver.ErrFailed
 	}
 	return u.endpoint.Txn(t, o, fn)
 }
 
 // Who asks whether a slot is served asks until it is, however often that is in vain.
 func TestTouchedUntilServed(t *testing.T) {
-	w, err := New("registers", Params{Txn: Defaults().Txn})
+	w, err := Builtin().New("registers", driver.Params{Txn: driver.Defaults().Txn})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -394,7 +394,7 @@ func TestTouchedUntilServed(t *testing.T) {
 	db := &store{s: s, rng: s.Rand("store"), versions: map[string][]version{}, dirty: map[string][]byte{}}
 	const refusals = 100
 	kv := &unserved{&endpoint{db, "c1"}, refusals}
-	c := &Client{KV: kv, Recorder: history.NewRecorder(), Rand: s.Rand("c1"),
+	c := &driver.Client{KV: kv, Recorder: history.NewRecorder(), Rand: s.Rand("c1"),
 		Now: func() int64 { return int64(s.Now()) }, Done: func() bool { return false }}
 	s.Go("client", func(task env.Task) {
 		var o driver.Outcome

@@ -9,7 +9,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
-	"simulacrum/internal/cputime"
+	"simulacrum/internal/host/cputime"
 )
 
 // serialLists is a legal history as the workload makes them: clients in flight at

@@ -9,7 +9,7 @@ import (
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
 	"simulacrum/checker/verify"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // shape is a workload in the manner of those that black-box checkers of registers are tried

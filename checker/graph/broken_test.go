@@ -9,7 +9,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // broken is a history of a database that is wrong in every transaction.

@@ -11,7 +11,7 @@ import (
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
 	"simulacrum/checker/verify"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // brute decides by trying: is there a subset of the transactions of unknown outcome

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"simulacrum/checker/history"
-	"simulacrum/checker/polygraph"
+	"simulacrum/checker/internal/polygraph"
 )
 
 // Where no read shows which of two writes came first, both orders are tried: package

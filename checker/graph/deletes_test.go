@@ -11,8 +11,8 @@ import (
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
 	"simulacrum/checker/verify"
-	"simulacrum/internal/cputime"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/cputime"
+	"simulacrum/internal/host/soak"
 )
 
 // The time for a history grows with its deletes, not with their square: here that

@@ -7,7 +7,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/graph"
 	"simulacrum/checker/toy"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // A violation has one figure of each name that was found, a shortest cycle first,

@@ -10,7 +10,7 @@ import (
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
 	"simulacrum/checker/verify"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 var many = flag.Int("models", soak.Size(150, 300), "how many histories TestModels draws for each consistency model")

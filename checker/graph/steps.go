@@ -5,7 +5,7 @@ import (
 	"sort"
 
 	"simulacrum/checker/history"
-	"simulacrum/checker/names"
+	"simulacrum/checker/internal/names"
 )
 
 // step is one action on one key, small enough that millions are cheap.

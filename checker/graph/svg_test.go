@@ -10,7 +10,7 @@ import (
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
 	"simulacrum/checker/toy"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // A picture is well-formed XML, names every transaction and edge of its cycle, and

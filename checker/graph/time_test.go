@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"simulacrum/checker/history"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // The edges of time, of which most are left out, reach exactly what all pairs

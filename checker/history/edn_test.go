@@ -11,8 +11,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"pgregory.net/rapid"
 
-	"simulacrum/internal/soak"
-	"simulacrum/internal/suites"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/suites"
 )
 
 // shapeOf is the shape in which a history written by WriteEDN reads back.

@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"simulacrum/internal/suites"
+	"simulacrum/internal/host/suites"
 )
 
 // An operation that nobody completed is Info without a Return; pointers handed

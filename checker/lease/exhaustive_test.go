@@ -8,7 +8,7 @@ import (
 
 	"simulacrum/checker/history"
 	"simulacrum/checker/internal/bruteforce"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // reference is the state of one lease in a correct store. It shares no code with Check.

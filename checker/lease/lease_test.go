@@ -10,7 +10,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // parse reads operations on lease 1: call and return in milliseconds, outcome, and then "w TTL", "del", "add KEY" or "r KEY...".

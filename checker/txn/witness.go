@@ -7,7 +7,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/checker/names"
+	"simulacrum/checker/internal/names"
 )
 
 // Options tell what is known beside the history.

@@ -12,8 +12,8 @@ import (
 	"simulacrum/checker/toy"
 	"simulacrum/checker/txn"
 	"simulacrum/checker/verify"
-	"simulacrum/internal/cputime"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/cputime"
+	"simulacrum/internal/host/soak"
 )
 
 func config(seed uint64, registers bool) toy.Config {

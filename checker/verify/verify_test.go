@@ -9,7 +9,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/checker/toy"
 	"simulacrum/checker/verify"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 func config(seed uint64) toy.Config {

@@ -8,7 +8,7 @@ import (
 
 	"simulacrum/checker/history"
 	"simulacrum/checker/internal/bruteforce"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // parse reads operations, one a line: client, call and return in seconds, outcome, and then for a change KEY=VALUE@REVISION or

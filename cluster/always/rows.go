@@ -7,7 +7,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/sql/catalog"
-	"simulacrum/internal/app/rowtext"
+	"simulacrum/db/sql/rowtext"
 )
 
 // RowChange asks for the values of a row directly before and after a commit that wrote it.

@@ -15,12 +15,12 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/mvcc"
 	"simulacrum/db/replica"
-	_ "simulacrum/internal/roomy"
-	"simulacrum/internal/soak"
+	_ "simulacrum/internal/host/roomy"
+	"simulacrum/internal/host/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // bootWatched starts a cluster of three nodes and one client, with a watcher.
@@ -44,8 +44,8 @@ func watched(t *testing.T) (*cluster.Cluster, *invariants.Watcher) {
 	s := c.Sim()
 	c.Clients()[0].Run(func(task env.Task, s *cluster.Session) {
 		for i := 0; i < 20; i++ {
-			_, _ = s.Do(task, []workloads.Op{{Kind: workloads.Put, Key: []byte("k"), Value: []byte("7")}}, workloads.Options{})
-			_, _ = s.Do(task, []workloads.Op{{Kind: workloads.Get, Key: []byte("k")}}, workloads.Options{})
+			_, _ = s.Do(task, []driver.Op{{Kind: driver.Put, Key: []byte("k"), Value: []byte("7")}}, driver.Options{})
+			_, _ = s.Do(task, []driver.Op{{Kind: driver.Get, Key: []byte("k")}}, driver.Options{})
 		}
 	})
 	s.RunUntil(sim.Time(20 * time.Second))
@@ -127,7 +127,7 @@ func TestLeftOver(t *testing.T) {
 		c.Boot()
 		c.Clients()[0].Run(func(task env.Task, s *cluster.Session) {
 			for task.Sleep(100*time.Millisecond) == nil {
-				_, _ = s.Do(task, []workloads.Op{{Kind: workloads.Put, Key: []byte("k"), Value: []byte("7")}}, workloads.Options{})
+				_, _ = s.Do(task, []driver.Op{{Kind: driver.Put, Key: []byte("k"), Value: []byte("7")}}, driver.Options{})
 			}
 		})
 		s.RunUntil(sim.Time(10 * time.Second))
@@ -284,7 +284,7 @@ func TestWritesOfTheFutureAreOfTheirLease(t *testing.T) {
 		batch := n.Server().Engine().NewBatch()
 		future := start.Add(200 * time.Millisecond)
 		writer := mvcc.Writer{Reader: n.Server().Engine(), Batch: batch, Local: local}
-		if err := writer.Put(append(keys.ClientStart.Clone(), 'k'), future, workloads.EncodeInt(7)); err != nil {
+		if err := writer.Put(append(keys.ClientStart.Clone(), 'k'), future, driver.EncodeInt(7)); err != nil {
 			t.Fatal(err)
 		}
 		w.Applied(r, r.State().AppliedIndex+1, &replica.Command{ID: 98, Kind: replica.KindWrite, LeaseSequence: l.Sequence, WriteTS: future, Batch: batch.Repr()}, replica.Applied)
@@ -330,11 +330,11 @@ func takeOver(r *replica.Replica, prev kv.Lease, start hlc.Timestamp, transfer b
 // that was cut off stands still, so that its old lease looks valid to it for ever.
 func TestTwoHoldersAreFound(t *testing.T) {
 	c, w := watched(t)
-	get := []workloads.Op{{Kind: workloads.Get, Key: []byte("k")}}
+	get := []driver.Op{{Kind: driver.Get, Key: []byte("k")}}
 	c.Crash("c1")
 	c.Clients()[0].Run(func(task env.Task, s *cluster.Session) {
 		for {
-			_, _ = s.Do(task, get, workloads.Options{})
+			_, _ = s.Do(task, get, driver.Options{})
 			_ = task.Sleep(100 * time.Millisecond)
 		}
 	})

@@ -10,7 +10,7 @@ import (
 	"simulacrum/cluster/invariants"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // What a transaction committed is a version, at its commit timestamp and once; what it
@@ -22,13 +22,13 @@ func TestVersionsOfTransactions(t *testing.T) {
 	c := cluster.New(s, cluster.Config{Topology: cluster.Uniform([]string{"us-east"}, 3, 1, 1), MaxOffset: 500 * time.Millisecond, Observer: w})
 	w.Attach(c)
 	c.Boot()
-	put := func(key, value string) workloads.Op {
-		return workloads.Op{Kind: workloads.Put, Key: []byte(key), Value: []byte(value)}
+	put := func(key, value string) driver.Op {
+		return driver.Op{Kind: driver.Put, Key: []byte(key), Value: []byte(value)}
 	}
 	want := map[string]history.Timestamp{}
 	c.Clients()[0].Run(func(task env.Task, client *cluster.Session) {
 		for len(want) < 2 {
-			res, err := client.Txn(task, workloads.TxnOptions{}, func(tx workloads.Tx) error {
+			res, err := client.Txn(task, driver.TxnOptions{}, func(tx driver.Tx) error {
 				if _, err := tx.Do(task, put("a", "1")); err != nil {
 					return err
 				}
@@ -50,7 +50,7 @@ func TestVersionsOfTransactions(t *testing.T) {
 				want["a"], want["b"] = ts, ts
 			}
 		}
-		_, _ = client.Txn(task, workloads.TxnOptions{}, func(tx workloads.Tx) error {
+		_, _ = client.Txn(task, driver.TxnOptions{}, func(tx driver.Tx) error {
 			if _, err := tx.Do(task, put("a", "4"), put("d", "4")); err != nil {
 				return err
 			}

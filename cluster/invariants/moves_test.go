@@ -14,7 +14,7 @@ import (
 	"simulacrum/db/mvcc"
 	"simulacrum/db/replica"
 	"simulacrum/db/storage"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // logged applies commands of its own to the clients' range of a watched cluster.
@@ -63,7 +63,7 @@ func (l *logged) apply(c replica.Command, write func(b *storage.Batch)) {
 func (l *logged) put(k string, ts hlc.Timestamp, txn *kv.Txn) {
 	l.apply(replica.Command{Kind: replica.KindWrite}, func(b *storage.Batch) {
 		w := mvcc.Writer{Reader: l.eng.NewOverlay(b), Batch: b, Txn: txn, Local: ts}
-		if err := w.Put(clientKey(k), ts, workloads.EncodeInt(7)); err != nil {
+		if err := w.Put(clientKey(k), ts, driver.EncodeInt(7)); err != nil {
 			l.Fatal(err)
 		}
 	})

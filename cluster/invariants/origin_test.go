@@ -9,7 +9,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/mvcc"
 	"simulacrum/sim/env"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // Where one of three replicas begins to differ is found in the event in which it next applies
@@ -19,7 +19,7 @@ func TestOrigin(t *testing.T) {
 		c, w := watched(t)
 		c.Clients()[0].Run(func(task env.Task, s *cluster.Session) {
 			for task.Sleep(100*time.Millisecond) == nil {
-				_, _ = s.Do(task, []workloads.Op{{Kind: workloads.Put, Key: []byte("k"), Value: []byte("7")}}, workloads.Options{})
+				_, _ = s.Do(task, []driver.Op{{Kind: driver.Put, Key: []byte("k"), Value: []byte("7")}}, driver.Options{})
 			}
 		})
 		if trace {

@@ -12,7 +12,7 @@ import (
 	"simulacrum/db/mvcc"
 	"simulacrum/db/replica"
 	"simulacrum/db/storage"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // close has the leaseholder close a timestamp, and a replica learn of it.

@@ -11,7 +11,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/mvcc"
 	"simulacrum/db/storage"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // ledger collects the committed versions of clients' keys from the batches of the
@@ -253,7 +253,7 @@ func (l *ledger) versionOf(k keys.Key, key string, op storage.Op) (version check
 				return checker.Version{}, hlc.Timestamp{}, err
 			}
 		}
-		if value, err = workloads.Decode(v.Bytes); err != nil {
+		if value, err = driver.Decode(v.Bytes); err != nil {
 			return checker.Version{}, hlc.Timestamp{}, err
 		}
 	}

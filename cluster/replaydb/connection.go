@@ -11,9 +11,9 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
+	"simulacrum/internal/sqlgen/serial"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/replay"
-	"simulacrum/workloads/serial"
 )
 
 // connection implements replay.Conn.

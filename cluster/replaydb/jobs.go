@@ -9,8 +9,8 @@ import (
 	"simulacrum/cluster/always"
 	"simulacrum/db/hlc"
 	"simulacrum/db/sql/schema"
+	"simulacrum/internal/sqlgen/serial"
 	"simulacrum/workloads/replay"
-	"simulacrum/workloads/serial"
 )
 
 // jobStep is one committed version of a job's record.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"simulacrum/workloads/serial"
+	"simulacrum/internal/sqlgen/serial"
 )
 
 // Postgres returns a reference on a real PostgreSQL server. Each replay creates a scratch database

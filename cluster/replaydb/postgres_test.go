@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"simulacrum/checker/history"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
-	"simulacrum/workloads/serial"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/sqlgen/serial"
 )
 
 // The second statement changes no catalog row, and leaves an invalidation that PostgreSQL processes

@@ -13,10 +13,10 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/search"
 	"simulacrum/db/sql/types"
+	"simulacrum/internal/sqlgen/serial"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/replay"
-	"simulacrum/workloads/serial"
 )
 
 // statementLimit bounds the virtual time, and thereby the work, of a statement on the reference.

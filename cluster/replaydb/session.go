@@ -5,9 +5,9 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/db/sql/conn"
+	"simulacrum/internal/sqlgen/serial"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
-	"simulacrum/workloads/serial"
 )
 
 // Connect waits until a booting cluster serves, and connects to the node with the given index as

@@ -12,8 +12,8 @@ import (
 
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/sql/virtual"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
 )
 
 var catalogSeeds = flag.Int("catalog-seeds", soak.Size(1, 20), "compare the catalogs with PostgreSQL's after generated DDL for this many seeds, from -seed on")

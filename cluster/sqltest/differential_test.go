@@ -16,10 +16,10 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/sqlgen/smith"
 	"simulacrum/sim/env"
-	"simulacrum/workloads/smith"
 )
 
 var (

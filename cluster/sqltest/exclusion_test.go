@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"simulacrum/cluster/sqltest"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // Writers that start at the same instant never commit overlapping rows, and one of them succeeds.

@@ -9,10 +9,10 @@ import (
 	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/search"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/sqlgen/queries"
+	"simulacrum/internal/sqlgen/smith"
 	"simulacrum/sim/env"
-	"simulacrum/workloads/queries"
-	"simulacrum/workloads/smith"
 )
 
 func inMemory(t *testing.T) queries.Generated {

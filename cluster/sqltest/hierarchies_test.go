@@ -11,8 +11,8 @@ import (
 
 	"simulacrum/cluster/replaydb"
 	"simulacrum/cluster/sqltest"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
 )
 
 var hierarchySeeds = flag.Int("hierarchy-seeds", soak.Size(2, 20), "compare generated hierarchies with PostgreSQL for this many seeds, from -seed on")

@@ -3,7 +3,7 @@ package sqltest_test
 import (
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 func TestJSONScripts(t *testing.T) {

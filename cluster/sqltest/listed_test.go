@@ -11,8 +11,8 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/postgres"
-	"simulacrum/workloads/smith"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/sqlgen/smith"
 )
 
 // This file recognizes the differences from PostgreSQL that docs/sql.md lists. Where it can, it

@@ -5,7 +5,7 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/workloads/queries"
+	"simulacrum/internal/sqlgen/queries"
 )
 
 func openMemoryDatabase() (queries.Client, error) {

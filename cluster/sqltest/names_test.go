@@ -8,11 +8,11 @@ import (
 	"testing"
 
 	"simulacrum/cluster/replaydb"
-	"simulacrum/internal/soak"
-	"simulacrum/workloads/alter"
-	"simulacrum/workloads/procedural"
-	"simulacrum/workloads/serial"
-	"simulacrum/workloads/smith"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/sqlgen/alter"
+	"simulacrum/internal/sqlgen/procedural"
+	"simulacrum/internal/sqlgen/serial"
+	"simulacrum/internal/sqlgen/smith"
 )
 
 // namedRun records the outcomes of generated statements on a new node.

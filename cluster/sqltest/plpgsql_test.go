@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"simulacrum/cluster/sqltest"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 func TestPLpgSQLScripts(t *testing.T) {

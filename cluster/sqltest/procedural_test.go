@@ -10,10 +10,10 @@ import (
 
 	"simulacrum/cluster/replaydb"
 	"simulacrum/cluster/sqltest"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
-	"simulacrum/workloads/procedural"
-	"simulacrum/workloads/serial"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/sqlgen/procedural"
+	"simulacrum/internal/sqlgen/serial"
 )
 
 var routineSeeds = flag.Int("routine-seeds", soak.Size(1, 2), "compare generated routines with PostgreSQL for this many seeds, from -seed on")

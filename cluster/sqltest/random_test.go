@@ -1,5 +1,3 @@
-//lint:file-ignore SA1019 these tests also cover the deprecated entry points of package queries
-
 package sqltest_test
 
 import (
@@ -16,9 +14,9 @@ import (
 	"simulacrum/db/sql/search"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/sqlgen/queries"
 	"simulacrum/sim/env"
-	"simulacrum/workloads/queries"
 )
 
 var (
@@ -80,7 +78,7 @@ func TestRandomQueriesOverRegions(t *testing.T) {
 				if err != nil {
 					return err
 				}
-				found, _, err := queries.Run(&byRow{task: task, c: c}, queries.Options{Seed: seed, Queries: 60, Rules: search.AllRules()})
+				found, _, err := queries.Basic{Seed: seed, Queries: 60, Rules: search.AllRules()}.Run(&byRow{task: task, c: c})
 				if found != nil {
 					t.Error(found)
 				}

@@ -5,7 +5,7 @@ import (
 
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/sql/flow"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 func TestRoutineScripts(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
-	"simulacrum/internal/cputime"
+	"simulacrum/internal/host/cputime"
 	"simulacrum/sim/env"
 )
 

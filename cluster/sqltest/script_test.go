@@ -15,7 +15,7 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/postgres"
+	"simulacrum/internal/app/postgres"
 	"simulacrum/sim/env"
 )
 

@@ -13,11 +13,11 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/catalog"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/sqlgen/queries"
+	"simulacrum/internal/sqlgen/smith"
 	"simulacrum/sim/space"
 	kvworkloads "simulacrum/workloads/kv"
-	"simulacrum/workloads/queries"
-	"simulacrum/workloads/smith"
 )
 
 // These tests derive the axes of spaces from the code. A change that adds a method, a request, an
@@ -85,7 +85,7 @@ func TestAccessSpaceCoversTheOptimizer(t *testing.T) {
 	}
 	expressions := map[string]string{"Compare": "=", "Const": "no: it is folded", "And": "no: its arguments are the conditions",
 		"Array": "no: it is not boolean", "Tuple": "no: it is not boolean", "Program": "no: it is a compiled expression"}
-	inspectPackage(t, "db/sql/scalar", func(n ast.Node) {
+	inspectPackage(t, "db/sql/internal/scalar", func(n ast.Node) {
 		if f, ok := n.(*ast.FuncDecl); ok && f.Name.Name == "Type" && f.Recv != nil {
 			if receiver, ok := f.Recv.List[0].Type.(*ast.StarExpr); ok && ast.IsExported(receiver.X.(*ast.Ident).Name) {
 				classify(t, conditions, expressions, receiver.X.(*ast.Ident).Name)

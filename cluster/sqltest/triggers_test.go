@@ -5,7 +5,7 @@ import (
 
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // TestTriggerScripts runs the scripts about triggers and deferrable constraints. COPY uses batches of

@@ -17,7 +17,7 @@ import (
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/store"
 	"simulacrum/db/version"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 )

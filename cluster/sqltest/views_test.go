@@ -8,8 +8,8 @@ import (
 
 	"simulacrum/cluster/replaydb"
 	"simulacrum/cluster/sqltest"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
 )
 
 var viewSeeds = flag.Int("view-seeds", soak.Size(1, 20), "compare generated views and policies with PostgreSQL for this many seeds, from -seed on")

@@ -11,7 +11,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 	"simulacrum/db/store"
-	"simulacrum/internal/availability"
+	"simulacrum/internal/verdict/availability"
 )
 
 // Requests records how long the batches of each gateway waited for each range.

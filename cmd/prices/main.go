@@ -51,10 +51,10 @@ import (
 	"github.com/google/pprof/profile"
 
 	"simulacrum/cluster"
-	"simulacrum/internal/cputime"
-	"simulacrum/internal/hostspeed"
-	"simulacrum/internal/modpath"
-	_ "simulacrum/internal/roomy"
+	"simulacrum/internal/base/modpath"
+	"simulacrum/internal/host/cputime"
+	"simulacrum/internal/host/hostspeed"
+	_ "simulacrum/internal/host/roomy"
 	"simulacrum/scenarios"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
@@ -88,15 +88,15 @@ var classes = [...]struct{ name, packages string }{
 	env.ClassRaft:      {"ClassRaft", "db/replica.(*Replica).Drain db/replica.(*Replica).Step db/replica.(*Replica).Tick db/replica.(*Replica).apply go.etcd.io/raft"},
 	env.ClassDiskRead:  {"ClassDiskRead", ""},
 	env.ClassRow:       {"ClassRow", "db/sql/exec db/sql/fetch db/sql/flow"},
-	env.ClassPlan:      {"ClassPlan", "db/sql/search db/sql/build db/sql/norm db/sql/memo"},
+	env.ClassPlan:      {"ClassPlan", "db/sql/search db/sql/internal/build db/sql/internal/norm db/sql/internal/memo"},
 	env.ClassParse:     {"ClassParse", "db/sql/parser"},
-	env.ClassStatement: {"ClassStatement", "db/sql/conn db/sql/portal db/sql/schema db/sql/lease"},
+	env.ClassStatement: {"ClassStatement", "db/sql/conn db/sql/internal/portal db/sql/schema db/sql/lease"},
 	env.ClassWire:      {"ClassWire", "db/sql/pgwire"},
 	env.ClassBatch:     {"ClassBatch", "db/kvclient"},
 }
 
 // notCounted are the packages whose time belongs to no class.
-const notCounted = "sim. sim/disk workloads checker scenarios simtest cluster db/sql/client internal/hostspeed"
+const notCounted = "sim. sim/disk workloads internal/sqlgen internal/verdict checker scenarios simtest cluster db/sql/client internal/host/hostspeed"
 
 // coldFactor is the cost of a system call in a node relative to one in a loop. In a node it finds the
 // caches cold, and wakes other threads.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
 )
 
 // adaptation describes how to run a sample that needs the reader's own files or machines, or hours.
@@ -47,7 +47,7 @@ start() {
 var adaptations = map[string]adaptation{
 	"first-commands": { // .ci/run runs the tests of all packages
 		before:  `out=$PWD; cd "$CHECKOUT"`,
-		replace: []string{"-seed 1", `-seed 1 -out "$out"`, "./...", "./internal/soak"},
+		replace: []string{"-seed 1", `-seed 1 -out "$out"`, "./...", "./internal/host/soak"},
 		prints:  "seed 1: ok",
 	},
 	"exec":      {before: nodeApplication, replace: []string{"1-50", "1-2"}, needs: []string{"npm"}, prints: "ok"},

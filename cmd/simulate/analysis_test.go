@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"simulacrum/checker"
-	"simulacrum/internal/guarantee"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/verdict/guarantee"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/cli/output"
@@ -22,7 +22,7 @@ func TestEachCheckOfTheDatabaseHasAGuarantee(t *testing.T) {
 	for _, c := range scenarios.CheckDocs() {
 		for _, j := range guarantee.Judge([]checker.Verdict{{Check: c.Name, Valid: checker.OK}}, checker.Circumstances{}).Judgments {
 			if j.Name == "Check "+c.Name && !slices.Contains(namesItsModel, c.Name) {
-				t.Errorf("add the check %s to internal/guarantee/table.go", c.Name)
+				t.Errorf("add the check %s to internal/verdict/guarantee/table.go", c.Name)
 			}
 		}
 	}

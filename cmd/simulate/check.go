@@ -16,8 +16,8 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/checker/recorded"
 	"simulacrum/checker/verify"
+	"simulacrum/internal/verdict/recorded"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/sweep"

@@ -11,8 +11,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"simulacrum/checker/history"
-	"simulacrum/internal/soak"
-	"simulacrum/internal/suites"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/suites"
 	"simulacrum/simtest/run"
 )
 

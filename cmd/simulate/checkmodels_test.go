@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/checker/recorded"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/verdict/recorded"
 	"simulacrum/simtest/run"
 )
 

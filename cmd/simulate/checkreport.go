@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"simulacrum/checker/recorded"
-	"simulacrum/checker/report"
+	"simulacrum/internal/verdict/recorded"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"

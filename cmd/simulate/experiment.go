@@ -1,8 +1,8 @@
 package main
 
 import (
+	"simulacrum/cmd/simulate/internal/experiments"
 	"simulacrum/cmd/simulate/internal/realrun"
-	"simulacrum/scenarios/experiments"
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/experiment"

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
 )
 
 var updateManual = flag.Bool("update-manual", false, "write the current numbers into the sample output of the manual")

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/checker/report"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/simtest/run"
 )
 

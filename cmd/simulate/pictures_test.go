@@ -99,7 +99,7 @@ func TestCharts(t *testing.T) {
 		name := strings.TrimSuffix(chart.Name(), ".svg")
 		t.Run(name, func(t *testing.T) {
 			experiment := name
-			_, err := os.Stat(filepath.Join(repositoryRoot, "scenarios/experiments", name+".toml"))
+			_, err := os.Stat(filepath.Join(repositoryRoot, "cmd/simulate/internal/experiments", name+".toml"))
 			if err != nil {
 				experiment = "examples/" + strings.Replace(name, "-", "/", 1) + ".toml"
 				_, err = os.Stat(filepath.Join(repositoryRoot, experiment))

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/suites"
+	"simulacrum/internal/host/suites"
 )
 
 // Each file that people had trouble with ends with the exit code of its label.

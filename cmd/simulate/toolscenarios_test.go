@@ -17,14 +17,13 @@ import (
 	"github.com/BurntSushi/toml"
 	"pgregory.net/rapid"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/scenarios"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/program/build"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
-	"simulacrum/workloads"
 )
 
 // This file generates scenario files for the properties in tool_test.go. Keys come from the structs
@@ -90,7 +89,7 @@ func (m *scenarioMaker) baseScenario(workload string) tomlTable {
 // Only soak runs draw most workloads, so a new one could break them unnoticed.
 func TestEveryWorkloadHasABaseScenario(t *testing.T) {
 	maker := newScenarioMaker(t)
-	for _, workload := range workloads.Names() {
+	for _, workload := range scenarios.Workloads().Names() {
 		if _, err := maker.keys(maker.baseScenario(workload)); err != nil {
 			t.Errorf("%s: %v", workload, err)
 		}
@@ -190,7 +189,7 @@ func pick[T any](t *rapid.T, label string, list []T) T {
 func drawWorkload(t *rapid.T) string {
 	names := []string{"mixed", "pgbench", "bank"}
 	if soak.Enabled() {
-		names = append(slices.Repeat(append(names, guestWorkload), 40), workloads.Names()...)
+		names = append(slices.Repeat(append(names, guestWorkload), 40), scenarios.Workloads().Names()...)
 	}
 	return pick(t, "workload", names)
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/process"
+	"simulacrum/internal/host/process"
 	"simulacrum/simtest/run"
 )
 

@@ -5,7 +5,7 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"simulacrum/internal/modpath"
+	"simulacrum/internal/base/modpath"
 	"simulacrum/simtest/cli/output"
 )
 

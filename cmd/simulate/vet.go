@@ -8,8 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"simulacrum/internal/determinism"
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/determinism"
+	"simulacrum/internal/host/source"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 )

@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "simulacrum/internal/soak" // seeds rapid
+	_ "simulacrum/internal/host/soak" // seeds rapid
 )
 
 // Every value reads back, and takes exactly the size that was announced.

@@ -8,7 +8,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
-	_ "simulacrum/internal/soak" // seeds rapid
+	_ "simulacrum/internal/host/soak" // seeds rapid
 )
 
 // modelRequest is one request for one key, in the naive model.

@@ -10,8 +10,8 @@ import (
 
 	"simulacrum/db/codec"
 	"simulacrum/db/hlc"
+	"simulacrum/db/internal/fuzztest"
 	"simulacrum/db/keys"
-	"simulacrum/internal/tools/fuzztest"
 )
 
 func letter(i int) keys.Key { return keys.Key{0x10, 'a' + byte(i)} }

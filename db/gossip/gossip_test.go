@@ -8,8 +8,8 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
-	_ "simulacrum/internal/roomy"
-	"simulacrum/internal/soak"
+	_ "simulacrum/internal/host/roomy"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
 )

@@ -11,9 +11,9 @@ import (
 
 	"simulacrum/db/codec"
 	"simulacrum/db/hlc"
+	"simulacrum/db/internal/fuzztest"
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
-	"simulacrum/internal/tools/fuzztest"
 )
 
 // anyInfo draws infos of few keys and versions, so that they often meet.

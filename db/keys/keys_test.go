@@ -6,7 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "simulacrum/internal/soak" // seeds rapid
+	_ "simulacrum/internal/host/soak" // seeds rapid
 )
 
 // anyKey draws keys that often begin like those of the layout, whole or cut off.

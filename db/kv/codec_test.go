@@ -11,9 +11,9 @@ import (
 
 	"simulacrum/db/codec"
 	"simulacrum/db/hlc"
+	"simulacrum/db/internal/fuzztest"
 	"simulacrum/db/keys"
-	"simulacrum/internal/soak"
-	"simulacrum/internal/tools/fuzztest"
+	"simulacrum/internal/host/soak"
 )
 
 // oneOfEach lists every concrete request and response, so that a method that is

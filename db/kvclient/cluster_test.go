@@ -12,7 +12,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/rpc"
-	_ "simulacrum/internal/roomy"
+	_ "simulacrum/internal/host/roomy"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 )

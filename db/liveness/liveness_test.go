@@ -11,9 +11,9 @@ import (
 
 	"simulacrum/db/codec"
 	"simulacrum/db/hlc"
+	"simulacrum/db/internal/fuzztest"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
-	"simulacrum/internal/tools/fuzztest"
 	"simulacrum/sim/env"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 )

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"simulacrum/db/kv"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 func sortedKeys[V any](m map[string]V) []string {

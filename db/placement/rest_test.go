@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"simulacrum/db/kv"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // A range whose config states a survival goal survives, once at rest, what the goal says,

@@ -7,7 +7,7 @@ import (
 
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // TestSampledKeyDividesTheLoad claims: the key at which a busy range is divided leaves at least

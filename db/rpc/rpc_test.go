@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/db/internal/fuzztest"
 	"simulacrum/db/rules"
-	"simulacrum/internal/tools/fuzztest"
 	"simulacrum/sim/env"
 )
 

@@ -1,7 +1,7 @@
 package server
 
 import (
-	"simulacrum/db/admission"
+	"simulacrum/db/internal/admission"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/kvclient"

@@ -7,7 +7,7 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 )
 

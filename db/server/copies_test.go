@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"simulacrum/db/kv"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
 )

@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"simulacrum/db/codec"
+	"simulacrum/db/internal/fuzztest"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
@@ -15,7 +16,6 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/db/store"
-	"simulacrum/internal/tools/fuzztest"
 	"simulacrum/sim/env"
 )
 

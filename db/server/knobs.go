@@ -3,10 +3,10 @@ package server
 import (
 	"time"
 
-	"simulacrum/db/admission"
 	"simulacrum/db/batcheval"
 	"simulacrum/db/concurrency"
 	"simulacrum/db/gossip"
+	"simulacrum/db/internal/admission"
 	"simulacrum/db/internal/fanout"
 	"simulacrum/db/kvclient"
 	"simulacrum/db/liveness"
@@ -17,7 +17,6 @@ import (
 	"simulacrum/db/session"
 	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
-	"simulacrum/db/sql/distribute"
 	"simulacrum/db/sql/exec"
 	"simulacrum/db/sql/flow"
 	"simulacrum/db/sql/lease"
@@ -45,7 +44,7 @@ const (
 func Knobs() []*env.Knob {
 	var all []*env.Knob
 	for _, room := range [][]*env.Knob{storage.Knobs(), rpc.Knobs(), concurrency.Knobs(), replica.Knobs(), store.Knobs(), kvclient.Knobs(), session.Knobs(),
-		gossip.Knobs(), liveness.Knobs(), placement.Knobs(), lease.Knobs(), exec.Knobs(), schema.Knobs(), flow.Knobs(), distribute.Knobs(),
+		gossip.Knobs(), liveness.Knobs(), placement.Knobs(), lease.Knobs(), exec.Knobs(), schema.Knobs(), flow.Knobs(),
 		conn.Knobs(), pgwire.Knobs(), client.Knobs(), admission.Knobs(), version.Knobs(), {knobPublish, knobClockBound}} {
 		all = append(all, room...)
 	}

@@ -10,7 +10,7 @@ import (
 	"simulacrum/db/placement"
 	"simulacrum/db/replica"
 	"simulacrum/db/store"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 )
 

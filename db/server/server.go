@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"simulacrum/db/admission"
 	"simulacrum/db/gossip"
 	"simulacrum/db/hlc"
+	"simulacrum/db/internal/admission"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/kvclient"

@@ -9,7 +9,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/liveness"
 	"simulacrum/db/rpc"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
 )

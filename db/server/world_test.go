@@ -12,7 +12,7 @@ import (
 	"simulacrum/db/kvclient"
 	"simulacrum/db/replica"
 	"simulacrum/db/rpc"
-	_ "simulacrum/internal/roomy"
+	_ "simulacrum/internal/host/roomy"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"

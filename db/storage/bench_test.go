@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/cputime"
+	"simulacrum/internal/host/cputime"
 	"simulacrum/sim/env"
 
 	"github.com/cockroachdb/pebble/v2"

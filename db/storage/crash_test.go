@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 )

@@ -5,8 +5,8 @@ import (
 	"encoding/binary"
 	"testing"
 
-	"simulacrum/internal/soak"
-	"simulacrum/internal/tools/fuzztest"
+	"simulacrum/db/internal/fuzztest"
+	"simulacrum/internal/host/soak"
 )
 
 func FuzzBatch(f *testing.F) {

@@ -3,7 +3,7 @@ package storage
 import (
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 )
 

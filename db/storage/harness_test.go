@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"simulacrum/db/storage/crypt"
-	_ "simulacrum/internal/roomy"
+	_ "simulacrum/internal/host/roomy"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"

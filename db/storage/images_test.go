@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"simulacrum/db/storage/crypt"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/disk/crashtest"

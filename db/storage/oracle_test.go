@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 
 	"github.com/cockroachdb/pebble/v2"

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"simulacrum/internal/node/realenv"
 	"simulacrum/sim/env"
-	"simulacrum/sim/env/realenv"
 )
 
 // TestRealFiles claims that the engine works on the operating system's files, with

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"simulacrum/db/storage/crypt"
+	"simulacrum/internal/node/realenv"
 	"simulacrum/sim/env"
-	"simulacrum/sim/env/realenv"
 )
 
 // encryptZeros starts a real process on an empty folder, always with the same name, seed and store key.

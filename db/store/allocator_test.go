@@ -10,7 +10,7 @@ import (
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/placement"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // Whatever stores crash, come back, come new, drain and leave, with news that are up to

@@ -14,7 +14,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 	"simulacrum/db/storage"
-	_ "simulacrum/internal/roomy"
+	_ "simulacrum/internal/host/roomy"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"

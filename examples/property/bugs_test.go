@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // TestMain keeps this project's own test suite quick: without -bug or -rapid.checks, the correct shop

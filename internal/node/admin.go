@@ -15,7 +15,7 @@ import (
 	"simulacrum/db/liveness"
 	"simulacrum/db/server"
 	"simulacrum/db/version"
-	"simulacrum/internal/socket"
+	"simulacrum/internal/node/socket"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/run"
 )

@@ -16,7 +16,7 @@ import (
 	"regexp"
 	"time"
 
-	"simulacrum/internal/socket"
+	"simulacrum/internal/node/socket"
 	"simulacrum/simtest/run"
 )
 

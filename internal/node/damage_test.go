@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"simulacrum/db/storage/crypt"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/nemesis"
 )
 

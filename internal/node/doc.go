@@ -1,4 +1,4 @@
-// Package node runs one node of the database in a real process: db/server on sim/env/realenv, with a
+// Package node runs one node of the database in a real process: db/server on internal/node/realenv, with a
 // store folder and one port. docs/nodes.md is its manual.
 //
 //	            first bytes

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"simulacrum/internal/socket"
+	"simulacrum/internal/node/socket"
 	"simulacrum/internal/tools/formats"
 )
 

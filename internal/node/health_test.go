@@ -17,7 +17,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 func eventually(t *testing.T, what string, done func() bool) {

@@ -10,7 +10,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/version"
-	"simulacrum/internal/socket"
+	"simulacrum/internal/node/socket"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/run"
 )

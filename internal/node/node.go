@@ -19,9 +19,9 @@ import (
 	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/version"
-	"simulacrum/internal/socket"
+	"simulacrum/internal/node/realenv"
+	"simulacrum/internal/node/socket"
 	"simulacrum/sim/env"
-	"simulacrum/sim/env/realenv"
 	"simulacrum/simtest/run"
 )
 

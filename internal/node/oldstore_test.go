@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // unpackStore returns the configuration of a node on a copy of an archived store. Whatever the

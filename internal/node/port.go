@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"simulacrum/db/sql/pgwire"
-	"simulacrum/internal/socket"
+	"simulacrum/internal/node/socket"
 )
 
 const (

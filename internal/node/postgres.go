@@ -8,8 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"simulacrum/internal/node/realenv"
 	"simulacrum/sim/env"
-	"simulacrum/sim/env/realenv"
 )
 
 // The first eight bytes of the requests that precede a login: their length and their code.

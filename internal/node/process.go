@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/internal/process"
+	"simulacrum/internal/host/process"
 	"simulacrum/simtest/run"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"simulacrum/db/rpc"
 	"simulacrum/db/sql/pgwire"
+	"simulacrum/internal/node/realenv"
 	"simulacrum/sim/env"
-	"simulacrum/sim/env/realenv"
 )
 
 // relay copies bytes between a SQL client and the stream that simulated clients use too. The gateway

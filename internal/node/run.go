@@ -10,7 +10,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"simulacrum/internal/process"
+	"simulacrum/internal/host/process"
 )
 
 // errNoDrain is the cause of a stop that hands nothing over.

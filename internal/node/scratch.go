@@ -5,7 +5,7 @@ import (
 	"os"
 	"os/exec"
 
-	"simulacrum/internal/process"
+	"simulacrum/internal/host/process"
 )
 
 // Scratch is a temporary folder for stores, which is removed even if this process is killed.

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"simulacrum/internal/socket"
+	"simulacrum/internal/node/socket"
 	"simulacrum/simtest/run"
 )
 

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"simulacrum/db/sql/pgwire"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
-	"simulacrum/internal/socket"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/node/socket"
 )
 
 // newCerts returns a host's certificates from a new authority.

@@ -22,8 +22,8 @@ import (
 	"simulacrum/db/placement"
 	"simulacrum/db/server"
 	"simulacrum/db/version"
+	"simulacrum/internal/node/realenv"
 	"simulacrum/sim/env"
-	"simulacrum/sim/env/realenv"
 	"simulacrum/simtest/run"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"simulacrum/db/storage/crypt"
 	"simulacrum/db/version"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // snapshot returns the mode, time and content of everything in a folder.

@@ -17,10 +17,10 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/version"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
-	"simulacrum/internal/source"
-	"simulacrum/internal/twobuilds"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/source"
+	"simulacrum/internal/host/twobuilds"
 )
 
 const finalizeSQL = "SET CLUSTER SETTING version = '2'"

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/recheck"

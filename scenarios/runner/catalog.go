@@ -11,7 +11,6 @@ import (
 	"simulacrum/scenarios"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
-	"simulacrum/workloads"
 )
 
 // Catalog lists everything that can be named.
@@ -86,8 +85,8 @@ func scenarioEntries(names []string) []run.Entry {
 
 func workloadEntries() []run.Entry {
 	var list []run.Entry
-	for _, name := range workloads.Names() {
-		list = append(list, run.Entry{Name: name, Doc: workloads.Doc(name)})
+	for _, name := range scenarios.Workloads().Names() {
+		list = append(list, run.Entry{Name: name, Doc: scenarios.Workloads().Doc(name)})
 	}
 	return list
 }

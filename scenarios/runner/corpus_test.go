@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"simulacrum/internal/suites"
+	"simulacrum/internal/host/suites"
 	"simulacrum/simtest/run"
 )
 

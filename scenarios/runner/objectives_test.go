@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
-	"simulacrum/internal/guarantee/guaranteetest"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/verdict/guarantee/guaranteetest"
 	"simulacrum/scenarios"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/measure"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/simtest/program"
 	"simulacrum/simtest/run"
 )

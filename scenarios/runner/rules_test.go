@@ -12,7 +12,7 @@ import (
 
 	"simulacrum/db/rules"
 	"simulacrum/db/server"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/scenarios"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/harness"

@@ -3,7 +3,7 @@ package disk
 import (
 	"slices"
 
-	"simulacrum/internal/fsmodel"
+	"simulacrum/internal/base/fsmodel"
 )
 
 // SectorSize is the unit, in bytes, that the medium writes atomically: after a

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"simulacrum/internal/fsmodel"
+	"simulacrum/internal/base/fsmodel"
 )
 
 // cut describes a truncation that is not yet durable.

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"simulacrum/internal/fsmodel"
+	"simulacrum/internal/base/fsmodel"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 )

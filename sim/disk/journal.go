@@ -3,7 +3,7 @@ package disk
 import (
 	"cmp"
 
-	"simulacrum/internal/fsmodel"
+	"simulacrum/internal/base/fsmodel"
 	"simulacrum/sim"
 )
 

@@ -3,7 +3,7 @@ package disk
 import (
 	"slices"
 
-	"simulacrum/internal/fsmodel"
+	"simulacrum/internal/base/fsmodel"
 )
 
 // With Config.Ordered the journal behaves like that of ext4: all directory operations go through

@@ -3,7 +3,7 @@ package disk
 import (
 	"slices"
 
-	"simulacrum/internal/fsmodel"
+	"simulacrum/internal/base/fsmodel"
 )
 
 // The kernel can write a file back at any time, so a power loss can leave a size or a sector that the

@@ -6,7 +6,7 @@
 //	      \                                        /
 //	       +----------------- env.Env -------------+
 //	      /                                        \
-//	sim + sim/network + sim/disk               sim/env/realenv
+//	sim + sim/network + sim/disk               internal/node/realenv
 //	(virtual time, one thread, faults)         (wall clock, TCP, vfs.Default)
 //
 // Rules that bind every implementation, and that the suite in sim/env/envtest

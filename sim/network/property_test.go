@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "simulacrum/internal/soak" // seeds rapid
+	_ "simulacrum/internal/host/soak" // seeds rapid
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"

@@ -9,7 +9,7 @@ import (
 
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/cli/output"
-	"simulacrum/simtest/explain"
+	"simulacrum/simtest/internal/explain"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/shrink"
 	"simulacrum/simtest/sweep"

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/simtest/crash"
 	"simulacrum/simtest/program/testdata/portable"
 )

@@ -115,7 +115,7 @@ func (cfg Config) scenario() (*scenarios.Scenario, error) {
 		s.Races = &scenarios.Races{Accept: cfg.AcceptRaces}
 	}
 	for _, name := range t.Regions {
-		s.Topology.Regions = append(s.Topology.Regions, scenarios.Region{Name: name, Zones: zones, Nodes: cmp.Or(t.Nodes, 1), Clients: 1})
+		s.Topology.Regions = append(s.Topology.Regions, spec.Region{Name: name, Zones: zones, Nodes: cmp.Or(t.Nodes, 1), Clients: 1})
 	}
 	if len(t.Regions)*len(zones)*max(t.Nodes, 1) < s.Topology.Replicas {
 		s.Topology.Replicas = 1

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"simulacrum/scenarios/outside"
+	"simulacrum/internal/app/outside"
 	"simulacrum/simtest/dbtest/internal/bubble"
 	"simulacrum/simtest/dbtest/internal/stepper"
 )

@@ -12,7 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/dbtest"
 	"simulacrum/simtest/fault"

@@ -8,7 +8,8 @@ import (
 	"pgregory.net/rapid"
 
 	"simulacrum/internal/app/inject"
-	"simulacrum/scenarios/outside"
+	"simulacrum/internal/app/outside"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/simtest/fault"
 )
 
@@ -96,7 +97,7 @@ func (c *Cluster) Heal() {
 // injection is one call of Inject.
 type injection struct {
 	fault fault.Fault
-	spec  outside.FaultSpec
+	spec  faultspec.Spec
 	at    time.Duration // when it began, or else the end of its delay
 	// sent is set once the simulation has the fault, which may then wait for its point.
 	sent, begun bool

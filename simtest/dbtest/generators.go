@@ -9,7 +9,7 @@ import (
 
 	"simulacrum/db/server"
 	"simulacrum/db/version"
-	"simulacrum/scenarios"
+	"simulacrum/simtest/spec"
 )
 
 // Topologies returns a generator of clusters of three to nine nodes in one to three regions, of which
@@ -27,9 +27,9 @@ func Topologies() *rapid.Generator[Topology] {
 func Knobs(prefixes ...string) *rapid.Generator[map[string]int64] {
 	values := perturbedKnobs()
 	if len(prefixes) > 0 {
-		var matching []scenarios.KnobValue
+		var matching []spec.KnobValue
 		for _, prefix := range prefixes {
-			some := slices.DeleteFunc(slices.Clone(values), func(k scenarios.KnobValue) bool { return !strings.HasPrefix(k.Name, prefix) })
+			some := slices.DeleteFunc(slices.Clone(values), func(k spec.KnobValue) bool { return !strings.HasPrefix(k.Name, prefix) })
 			if len(some) == 0 {
 				panic(fmt.Sprintf("dbtest: no knob that can be drawn starts with %q: see simulate -list", prefix))
 			}
@@ -51,7 +51,7 @@ func Knobs(prefixes ...string) *rapid.Generator[map[string]int64] {
 
 // perturbedKnobs returns the values that the first seeds of a sweep would draw. Unlike the limits of
 // the knobs, these are known to leave the database usable.
-func perturbedKnobs() (values []scenarios.KnobValue) {
+func perturbedKnobs() (values []spec.KnobValue) {
 	const seeds = 32
 	s, err := Config{}.scenario()
 	if err != nil {

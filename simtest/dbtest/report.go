@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"simulacrum/checker"
+	"simulacrum/internal/app/outside"
 	"simulacrum/scenarios"
-	"simulacrum/scenarios/outside"
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"

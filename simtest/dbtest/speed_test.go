@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"simulacrum/db/server"
-	"simulacrum/internal/cputime"
+	"simulacrum/internal/host/cputime"
 	"simulacrum/scenarios"
 	"simulacrum/simtest/dbtest"
 	"simulacrum/simtest/fault"

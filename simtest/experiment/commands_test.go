@@ -14,7 +14,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 	"simulacrum/simtest"
 	"simulacrum/simtest/cli/output"

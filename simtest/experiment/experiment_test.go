@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/simtest/run"
 )
 
@@ -189,7 +189,7 @@ func TestDocumentedExperiment(t *testing.T) {
 
 func FuzzParseDefinition(f *testing.F) {
 	f.Add(toyExperiment + expectThroughput + `rises-along = "speed"`)
-	if text, err := os.ReadFile("../../scenarios/experiments/parallel-commits.toml"); err == nil {
+	if text, err := os.ReadFile("../../cmd/simulate/internal/experiments/parallel-commits.toml"); err == nil {
 		f.Add(string(text))
 	}
 	f.Fuzz(func(t *testing.T, text string) {

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	runreport "simulacrum/checker/report"
+	runreport "simulacrum/internal/verdict/report"
 	"simulacrum/simtest/measure"
 	"simulacrum/simtest/run"
 )

@@ -9,7 +9,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"simulacrum/internal/hostspeed"
+	"simulacrum/internal/host/hostspeed"
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/sweep"

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/internal/app/faultspec"
 	"simulacrum/nemesis"
+	"simulacrum/nemesis/faultspec"
 )
 
 // Kind is what a fault does.

@@ -8,9 +8,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"simulacrum/internal/app/faultspec"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/nemesis"
+	"simulacrum/nemesis/faultspec"
 )
 
 // layoutOf returns a layout with one node in each zone, and three replicas.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"simulacrum/internal/app/faultspec"
 	"simulacrum/nemesis"
+	"simulacrum/nemesis/faultspec"
 )
 
 // Layout describes the system that faults are drawn for. simtest.Check and dbtest provide it.

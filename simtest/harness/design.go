@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"simulacrum/checker"
-	"simulacrum/internal/buildinfo"
+	"simulacrum/internal/host/buildinfo"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"

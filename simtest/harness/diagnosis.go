@@ -1,6 +1,6 @@
 package harness
 
-import "simulacrum/checker/report"
+import "simulacrum/internal/verdict/report"
 
 // Diagnoser is a Reporter that can explain a violation in the terms of its own system. -explain
 // calls it on the original run, before any other step.

@@ -7,7 +7,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/checker/report"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/sim"
 	"simulacrum/simtest/internal/timeline"
 	"simulacrum/simtest/run"

@@ -8,8 +8,8 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/checker/report"
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/measure"
 	"simulacrum/simtest/run"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
-	"simulacrum/checker/report"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/sim"
 	"simulacrum/simtest/internal/timeline"
 )

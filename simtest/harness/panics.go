@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"simulacrum/checker"
-	"simulacrum/internal/modpath"
+	"simulacrum/internal/base/modpath"
 	"simulacrum/sim"
 )
 

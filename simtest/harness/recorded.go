@@ -3,7 +3,7 @@ package harness
 import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
 	"simulacrum/simtest/run"
 )
 

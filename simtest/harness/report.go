@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/checker/report"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"

@@ -10,7 +10,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/checker/verify"
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
 	"simulacrum/sim"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/measure"

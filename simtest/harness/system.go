@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/checker/report"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"

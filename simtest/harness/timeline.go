@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"simulacrum/checker"
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
 	"simulacrum/sim"
 	"simulacrum/simtest/internal/pattern"
 	"simulacrum/simtest/internal/timeline"

@@ -16,7 +16,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"simulacrum/checker"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // raw is a connection on which anything can be sent.

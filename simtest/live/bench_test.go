@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"simulacrum/internal/cputime"
+	"simulacrum/internal/host/cputime"
 )
 
 func benchSession(b *testing.B) *Session {

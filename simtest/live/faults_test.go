@@ -13,9 +13,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/outside"
+	"simulacrum/internal/host/soak"
 	"simulacrum/scenarios"
-	"simulacrum/scenarios/outside"
 )
 
 const threeNodes = `name = "three"

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"simulacrum/internal/app/outside"
 	"simulacrum/scenarios"
-	"simulacrum/scenarios/outside"
 )
 
 // While a statement runs, the host's clock is read at intervals of a tenth of the time since the last

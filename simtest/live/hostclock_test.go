@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"simulacrum/checker"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 const hostClockScenario = `name = "host-clock"

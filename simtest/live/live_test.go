@@ -9,8 +9,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"simulacrum/db/server"
+	"simulacrum/internal/app/outside"
 	"simulacrum/scenarios"
-	"simulacrum/scenarios/outside"
 )
 
 // TestSessionReplays claims that a driver works on a simulated cluster through the loss of a region, and that the session replays without it,

@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 func TestMetrics(t *testing.T) {

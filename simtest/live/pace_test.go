@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // TestFastWhileOneThinks claims that in pace fast no long time passes for a program that waits for a lock while another thinks within a transaction.

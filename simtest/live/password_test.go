@@ -13,9 +13,9 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/process"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/process"
+	"simulacrum/internal/host/soak"
 	"simulacrum/simtest/live"
 )
 

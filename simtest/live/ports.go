@@ -13,8 +13,8 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/app/outside"
 	"simulacrum/internal/app/pgtrack"
-	"simulacrum/scenarios/outside"
 )
 
 // MaxClients is how many connections there may be at once.

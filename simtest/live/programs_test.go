@@ -14,8 +14,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"simulacrum/checker"
-	"simulacrum/checker/observed"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/verdict/observed"
 )
 
 // visit is one transaction of a program that writes values which are anything but unique: it reads some rows and spans, and then writes

@@ -5,8 +5,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"simulacrum/internal/app/outside"
 	"simulacrum/internal/app/suite"
-	"simulacrum/scenarios/outside"
 )
 
 // Names of the files in Config.Dir.

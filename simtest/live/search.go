@@ -11,8 +11,8 @@ import (
 
 	"simulacrum/internal/app/monitor"
 	"simulacrum/internal/app/suite"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/scenarios"
-	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
 )
@@ -46,7 +46,7 @@ func EachRace(t *testing.T, cfg Config, test func(t *testing.T, s *Session)) {
 	}
 	search(t, cfg.ForRaces(sc), suite.Config{
 		EachRace: true, Pairs: suite.DefaultPairs, Timeout: suite.DefaultTimeout,
-		Filter: outside.Filter{WithoutDDL: true}, Invariants: slices.Concat(sc.Always, cfg.Always),
+		Filter: faultspec.Filter{WithoutDDL: true}, Invariants: slices.Concat(sc.Always, cfg.Always),
 	}, test)
 }
 

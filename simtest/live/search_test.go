@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // The test never sends two withdrawals at the same time, so no hold can make them overlap. Only the

@@ -11,8 +11,9 @@ import (
 	"time"
 
 	"simulacrum/db/server"
+	"simulacrum/internal/app/outside"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/scenarios"
-	"simulacrum/scenarios/outside"
 	"simulacrum/sim"
 )
 
@@ -421,7 +422,7 @@ func (s *Session) between(fn func()) error {
 
 // Fault requests a fault in the form of outside.ParseFault, such as "crash region:us-east for 20s".
 func (s *Session) Fault(text string) error {
-	f, err := outside.ParseFault(text)
+	f, err := faultspec.Parse(text)
 	if err != nil {
 		return err
 	}
@@ -429,9 +430,9 @@ func (s *Session) Fault(text string) error {
 }
 
 // Inject is like Fault for a typed fault, but a cut never replaces an earlier one.
-func (s *Session) Inject(f outside.FaultSpec) error { return s.request(f.Additional()) }
+func (s *Session) Inject(f faultspec.Spec) error { return s.request(f.Additional()) }
 
-func (s *Session) request(f outside.FaultSpec) error {
+func (s *Session) request(f faultspec.Spec) error {
 	var invalid error
 	err := s.between(func() {
 		invalid = s.v.CheckSpec(f)
@@ -444,7 +445,7 @@ func (s *Session) request(f outside.FaultSpec) error {
 
 // Count starts counting the statements and commits that pass a filter. The counts may be read once
 // the session has ended.
-func (s *Session) Count(filter outside.Filter) (counts *scenarios.Counts, err error) {
+func (s *Session) Count(filter faultspec.Filter) (counts *scenarios.Counts, err error) {
 	err = s.between(func() { counts = s.v.Count(filter) })
 	return counts, err
 }

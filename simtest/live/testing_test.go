@@ -13,10 +13,10 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"simulacrum/db/server"
-	_ "simulacrum/internal/roomy"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/outside"
+	_ "simulacrum/internal/host/roomy"
+	"simulacrum/internal/host/soak"
 	"simulacrum/scenarios"
-	"simulacrum/scenarios/outside"
 )
 
 // deposit pays ten into an account, and tries again when the connection breaks, as applications do. With a key of its own a deposit that is

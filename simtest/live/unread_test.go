@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // TestClientThatNeverReads claims that a program which asks for much and reads nothing holds up only itself: what waits for it is limited, and others are

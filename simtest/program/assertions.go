@@ -12,7 +12,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/sim/env"
-	"simulacrum/sim/guest"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/world"
 )

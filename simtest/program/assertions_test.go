@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/guarantee/guaranteetest"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/verdict/guarantee/guaranteetest"
 	"simulacrum/simtest/run"
 )
 

@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/cputime"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/cputime"
+	"simulacrum/internal/host/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
-	"simulacrum/sim/guest"
 	"simulacrum/simtest"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/run"
 )
 

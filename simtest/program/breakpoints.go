@@ -10,10 +10,10 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/status"
+	"simulacrum/internal/host/status"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
-	"simulacrum/sim/guest"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/world"
 )
 

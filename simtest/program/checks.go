@@ -11,9 +11,9 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/checker/lease"
-	"simulacrum/checker/recorded"
 	watches "simulacrum/checker/watch"
-	"simulacrum/internal/plant"
+	"simulacrum/internal/verdict/plant"
+	"simulacrum/internal/verdict/recorded"
 )
 
 // Checks say what the history must satisfy.

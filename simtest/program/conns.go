@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"simulacrum/sim/env"
-	"simulacrum/sim/guest"
+	"simulacrum/simtest/internal/guest"
 )
 
 // Conns are the connections of a client to the programs of a simulation. They belong to one task, and start no goroutines. For an

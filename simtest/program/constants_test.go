@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/mod/semver"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/simtest"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"

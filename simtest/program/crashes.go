@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/sim/guest"
 	"simulacrum/simtest/internal/crashcheck"
 	"simulacrum/simtest/internal/crashwire"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/run"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/simtest/program/build"
 	"simulacrum/simtest/run"
 )

@@ -1,7 +1,7 @@
 // Package program tests ordinary Go programs in the simulator, compiled and otherwise as they are: each node of a
 // simtest.System runs one.
 //
-//	scenario with [program] ──> File ──> simtest.System ──┬─ nodes: the program, as a guest (package sim/guest)
+//	scenario with [program] ──> File ──> simtest.System ──┬─ nodes: the program, as a guest (package simtest/internal/guest)
 //	                                                      └─ clients: requests as the scenario says,
 //	                                                         a program of the user's, or a function in Go
 //

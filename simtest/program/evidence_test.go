@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/guarantee/guaranteetest"
-	"simulacrum/internal/soak"
-	"simulacrum/sim/guest"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/verdict/guarantee/guaranteetest"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/run"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"simulacrum/sim/env"
-	"simulacrum/sim/guest"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/world"
 )

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/simtest/run"
 )
 

@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"simulacrum/internal/cputime"
-	"simulacrum/sim/guest"
+	"simulacrum/internal/host/cputime"
+	"simulacrum/simtest/internal/guest"
 )
 
 // A program that computes without end stops virtual time, and soon this whole process: Go's collector waits until machine code that it

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/sim/guest"
+	"simulacrum/simtest/internal/guest"
 )
 
 // The guard applies a program's limit even if no other goroutine runs after the program has started.

@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
-	"simulacrum/sim/guest"
 	"simulacrum/simtest"
+	"simulacrum/simtest/internal/guest"
 )
 
 func TestKeepAlivesOfPackageNet(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/sim/env"
-	"simulacrum/sim/guest"
 	"simulacrum/simtest/harness"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/world"
 )
 

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/modpath"
-	"simulacrum/internal/soak"
-	"simulacrum/sim/guest"
+	"simulacrum/internal/base/modpath"
+	"simulacrum/internal/host/soak"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/program/build"
 	"simulacrum/simtest/run"
 )

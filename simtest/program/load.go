@@ -11,8 +11,8 @@ import (
 	"strings"
 	"sync"
 
-	"simulacrum/internal/status"
-	"simulacrum/sim/guest"
+	"simulacrum/internal/host/status"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/program/build"
 )
 

@@ -10,8 +10,8 @@ import (
 	"simulacrum/checker"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
-	"simulacrum/sim/guest"
 	"simulacrum/simtest"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/world"
 )

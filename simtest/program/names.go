@@ -6,7 +6,7 @@ import (
 
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
-	"simulacrum/sim/guest"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/world"
 )
 

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/simtest"
 	"simulacrum/simtest/cli"
 	terminal "simulacrum/simtest/cli/output"

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
-	"simulacrum/sim/guest"
+	"simulacrum/internal/host/soak"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/run"
 )
 

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/simtest/run"
 )
 

@@ -15,8 +15,8 @@ import (
 
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
-	"simulacrum/sim/guest"
 	"simulacrum/simtest"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/world"
 )

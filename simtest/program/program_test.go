@@ -11,11 +11,11 @@ import (
 	"time"
 	"weak"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
-	"simulacrum/sim/guest"
 	"simulacrum/simtest"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/run"
 )
 
@@ -225,7 +225,7 @@ func TestEngines(t *testing.T) {
 		}
 		p, err := load(&f.Program)
 		if want := engine == "" && runtime.GOOS == "linux" && runtime.GOARCH == "amd64"; err != nil || p.Native() != want {
-			t.Errorf("engine %q: %v, or native is not %v; a new version of Go may write what sim/guest/native refuses", engine, err, want)
+			t.Errorf("engine %q: %v, or native is not %v; a new version of Go may write what simtest/internal/guest/native refuses", engine, err, want)
 		}
 	}
 	if traces[0] != traces[1] {

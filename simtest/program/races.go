@@ -8,7 +8,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/sim/env"
-	"simulacrum/sim/guest"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/world"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // The native engine reuses the memory of killed processes, with their mapped files. wazero gives

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/sim/guest"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/world"
 )

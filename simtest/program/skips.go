@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"simulacrum/sim/guest"
+	"simulacrum/simtest/internal/guest"
 )
 
 // maxClues limits each list of lines or variables.

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // linuxSockets has the results of "tool network" on Linux.

@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"simulacrum/sim/guest"
+	"simulacrum/simtest/internal/guest"
 )
 
 // sourceDir is where a test binary finds the files of its module.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/sim/guest"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/run"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"simulacrum/internal/status"
+	"simulacrum/internal/host/status"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/shrink"

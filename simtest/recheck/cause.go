@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"simulacrum/checker/report"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/simtest/internal/decisive"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/internal/cputime"
+	"simulacrum/internal/host/cputime"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 )

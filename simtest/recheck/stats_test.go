@@ -6,7 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/simtest/internal/fisher"
 	"simulacrum/simtest/spec"
 )

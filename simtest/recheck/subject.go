@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/internal/status"
+	"simulacrum/internal/host/status"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
 )
 
 // A burst is burstSize different anomalies that clients first see within burstTime. Independent bugs

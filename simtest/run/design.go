@@ -2,7 +2,7 @@ package run
 
 import (
 	"simulacrum/checker"
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
 )
 
 // Design describes what a run has tested.

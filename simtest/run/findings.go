@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"simulacrum/checker"
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
 	"simulacrum/simtest/internal/pattern"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
 	"simulacrum/simtest/internal/pattern"
 )
 

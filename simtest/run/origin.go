@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"simulacrum/internal/buildinfo"
+	"simulacrum/internal/host/buildinfo"
 	"simulacrum/simtest/spec"
 )
 

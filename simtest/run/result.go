@@ -2,7 +2,7 @@ package run
 
 import (
 	"simulacrum/checker"
-	"simulacrum/checker/report"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/sim/space"
 	"simulacrum/simtest/measure"
 	"simulacrum/simtest/spec"

@@ -7,7 +7,7 @@ import (
 	"os"
 	"sync"
 
-	"simulacrum/internal/buildinfo"
+	"simulacrum/internal/host/buildinfo"
 	"simulacrum/simtest/run"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/buildinfo"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/buildinfo"
+	"simulacrum/internal/host/soak"
 	"simulacrum/simtest/run"
 )
 

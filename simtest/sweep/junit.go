@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 )

@@ -13,9 +13,9 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"simulacrum/checker"
-	"simulacrum/checker/report"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/internal/tools/browser"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"

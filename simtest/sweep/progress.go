@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/internal/status"
+	"simulacrum/internal/host/status"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 )

@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/run"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"simulacrum/internal/shard"
+	"simulacrum/internal/base/shard"
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"

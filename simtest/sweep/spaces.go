@@ -8,8 +8,8 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"simulacrum/internal/availability"
-	"simulacrum/internal/excuse"
+	"simulacrum/internal/verdict/availability"
+	"simulacrum/internal/verdict/excuse"
 	"simulacrum/sim/space"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/excuse"
+	"simulacrum/internal/verdict/excuse"
 	"simulacrum/sim/space"
 	"simulacrum/simtest/run"
 )

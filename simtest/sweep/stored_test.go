@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/buildinfo"
-	"simulacrum/internal/process"
-	"simulacrum/internal/soak"
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/buildinfo"
+	"simulacrum/internal/host/process"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/source"
 	"simulacrum/simtest/run"
 )
 

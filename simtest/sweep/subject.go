@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"simulacrum/internal/buildinfo"
+	"simulacrum/internal/host/buildinfo"
 	"simulacrum/simtest/internal/analysis"
 )
 

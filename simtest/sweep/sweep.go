@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"simulacrum/internal/fairshare"
+	"simulacrum/internal/base/fairshare"
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/internal/analysis"

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"simulacrum/internal/shard"
+	"simulacrum/internal/base/shard"
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/run"
 )

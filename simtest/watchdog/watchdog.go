@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"simulacrum/internal/cputime"
-	"simulacrum/internal/modpath"
+	"simulacrum/internal/base/modpath"
+	"simulacrum/internal/host/cputime"
 	"simulacrum/sim"
 )
 
@@ -116,7 +116,7 @@ func runningStack(s *sim.Sim) string {
 	for stack := range strings.SplitSeq(string(dump), "\n\n") {
 		header, _, _ := strings.Cut(stack, "\n")
 		ours := strings.Contains(stack, task) || strings.Contains(stack, callback)
-		if ours && !strings.Contains(header, "[coroutine") && !strings.Contains(stack, modpath.Path+"/sim/guest") {
+		if ours && !strings.Contains(header, "[coroutine") && !strings.Contains(stack, modpath.Path+"/simtest/internal/guest") {
 			return stack
 		}
 	}

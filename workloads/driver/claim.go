@@ -2,7 +2,7 @@ package driver
 
 import (
 	"simulacrum/checker/history"
-	"simulacrum/internal/excuse"
+	"simulacrum/internal/verdict/excuse"
 )
 
 // Tolerate reports whether faults or other sessions can cause the error with which an operation has

@@ -7,7 +7,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/internal/excuse"
+	"simulacrum/internal/verdict/excuse"
 )
 
 func TestExpiredSnapshotIsClaimed(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/sqlgen/repro"
 	"simulacrum/sim/env"
-	"simulacrum/workloads/internal/sqlgen/repro"
 )
 
 // Step is one operation of a batch: what to ask, what to record, and how to read

@@ -8,7 +8,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
-	"simulacrum/internal/plant"
+	"simulacrum/internal/verdict/plant"
 )
 
 // JudgeRegisters returns the verdicts on transactions of registers, whose keys are universe.

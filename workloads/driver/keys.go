@@ -132,21 +132,6 @@ func HotOr(r *rand.Rand, n, hot, percent int) int {
 	return r.IntN(n)
 }
 
-// Weighted draws an index with the given weights. All zero: 0.
-func Weighted(r *rand.Rand, weights ...int) int {
-	total := 0
-	for _, w := range weights {
-		total += w
-	}
-	if total == 0 {
-		return 0
-	}
-	at := r.IntN(total)
-	for i, w := range weights {
-		if at < w {
-			return i
-		}
-		at -= w
-	}
-	return 0
-}
+// Domicile is the prefix of a marker in a column that no index has. The rest of the marker names the
+// region that the row must not leave.
+const Domicile = "lives-in-"

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
+	"simulacrum/internal/sqlgen/sqlclient"
 	"simulacrum/sim/env"
-	"simulacrum/workloads/internal/sqlclient"
 )
 
 // KV is one client endpoint, as a workload needs it. Package cluster satisfies it.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"simulacrum/workloads/internal/sqlgen/repro"
+	"simulacrum/internal/sqlgen/repro"
 	"simulacrum/workloads/sysbench"
 	"simulacrum/workloads/tpcc"
 	"simulacrum/workloads/ycsb"

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"simulacrum/internal/base/sampling"
 	"simulacrum/sim/env"
 )
 
@@ -158,7 +159,7 @@ func (b *Base) DrawPriority(c *Client) Priority {
 	if x.Low+x.High == 0 {
 		return NormalPriority
 	}
-	return []Priority{LowPriority, HighPriority, NormalPriority}[Weighted(c.Rand, x.Low, x.High, 100-x.Low-x.High)]
+	return []Priority{LowPriority, HighPriority, NormalPriority}[sampling.Weighted(c.Rand, x.Low, x.High, 100-x.Low-x.High)]
 }
 
 // RevisitKey sometimes returns the key index of an earlier move whose kind may accepts, so that a

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/sqlgen/sqlclient"
 	"simulacrum/sim/env"
-	"simulacrum/workloads/internal/sqlclient"
 )
 
 // SQL is a client endpoint that speaks SQL: its transactions are of type SQLTx. Package cluster satisfies it.

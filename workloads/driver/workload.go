@@ -6,7 +6,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/internal/excuse"
+	"simulacrum/internal/verdict/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/sim/space"
 )

@@ -7,7 +7,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/checker/txn"
-	"simulacrum/internal/plant"
+	"simulacrum/internal/verdict/plant"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 )

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/base/sampling"
 	"simulacrum/sim/env"
 	"simulacrum/sim/space"
 	"simulacrum/workloads/driver"
@@ -196,7 +197,7 @@ func (d *caller) drawCall() callKind {
 			weights[i] = max(k.weight, 5)
 		}
 	}
-	return callKinds[driver.Weighted(d.c.Rand, weights...)]
+	return callKinds[sampling.Weighted(d.c.Rand, weights...)]
 }
 
 func (d *caller) rollbackTo(valid bool) {

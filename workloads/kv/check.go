@@ -6,7 +6,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/internal/plant"
+	"simulacrum/internal/verdict/plant"
 	"simulacrum/workloads/driver"
 )
 

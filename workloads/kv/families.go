@@ -8,7 +8,8 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/checker/txn"
-	"simulacrum/internal/plant"
+	"simulacrum/internal/base/sampling"
+	"simulacrum/internal/verdict/plant"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 )
@@ -62,7 +63,7 @@ func (w *families) own(client string) *family {
 func (w *families) Once(t env.Task, c *driver.Client) driver.Outcome {
 	p := driver.Plan{Kind: driver.KindReadOnly, FixAt: -1, VanishAt: -1}
 	var f *family
-	if driver.Weighted(c.Rand, w.Txn.Read, w.Txn.Write) == 1 || len(w.open) == 0 {
+	if sampling.Weighted(c.Rand, w.Txn.Read, w.Txn.Write) == 1 || len(w.open) == 0 {
 		f = w.own(c.Name())
 		p.Kind, p.Moves = driver.KindReadWrite, []driver.Move{{Kind: driver.MoveWrite, At: f.next}}
 		f.next++ // each key is written once, even if the outcome is unknown

@@ -5,7 +5,8 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/internal/plant"
+	"simulacrum/internal/base/sampling"
+	"simulacrum/internal/verdict/plant"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 )
@@ -63,7 +64,7 @@ func (f *forks) Once(t env.Task, c *driver.Client) driver.Outcome {
 	p := f.DrawPlan(c, func(bool, []driver.Move) driver.Move { return driver.Move{Kind: driver.MoveRead} })
 	p.Moves = p.Moves[:1]
 	p.VanishAt = min(p.VanishAt, 0)
-	if write := g.written < len(g.keys) && driver.Weighted(c.Rand, f.Txn.Read, f.Txn.Write) == 1; write {
+	if write := g.written < len(g.keys) && sampling.Weighted(c.Rand, f.Txn.Read, f.Txn.Write) == 1; write {
 		p.Kind, p.Options.At, p.Pause = driver.KindReadWrite, driver.Timestamp{}, 0
 		p.Moves[0] = driver.Move{Kind: driver.MoveWrite, At: g.written, Delta: c.Rand.Int64N(2)}
 		g.written++

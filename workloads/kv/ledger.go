@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/base/sampling"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 )
@@ -77,9 +78,9 @@ func (l *ledger) next(c *driver.Client, readOnly bool, before []driver.Move) dri
 	x, r := &l.Txn, c.Rand
 	m := driver.Move{At: driver.HotOr(r, len(l.keys), l.Hot, l.HotPercent)}
 	if readOnly {
-		m.Kind = []driver.MoveKind{driver.MoveRead, driver.MoveScan, driver.MoveReverse, driver.MoveLimited}[driver.Weighted(r, x.Read, x.Scan, x.Reverse, x.Limited)]
+		m.Kind = []driver.MoveKind{driver.MoveRead, driver.MoveScan, driver.MoveReverse, driver.MoveLimited}[sampling.Weighted(r, x.Read, x.Scan, x.Reverse, x.Limited)]
 	} else {
-		m.Kind = driver.MoveKind(driver.Weighted(r, x.Read, x.Write, x.CAS, x.InitPut, x.Delete, x.DeleteRange, x.Scan, x.Reverse, x.Limited, x.Add, x.Increment))
+		m.Kind = driver.MoveKind(sampling.Weighted(r, x.Read, x.Write, x.CAS, x.InitPut, x.Delete, x.DeleteRange, x.Scan, x.Reverse, x.Limited, x.Add, x.Increment))
 	}
 	if ofOneKey(m.Kind) {
 		if at := l.RevisitKey(c, before, ofOneKey); at >= 0 {

@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/base/sampling"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 )
@@ -60,7 +61,7 @@ func (l *lists) Once(t env.Task, c *driver.Client) driver.Outcome {
 		}
 		m := driver.Move{At: len(chosen)}
 		m.Lock, m.Replicated = l.DrawLock(c, readOnly)
-		if !readOnly && driver.Weighted(c.Rand, l.Txn.Read, l.Txn.Write) == 1 {
+		if !readOnly && sampling.Weighted(c.Rand, l.Txn.Read, l.Txn.Write) == 1 {
 			m.Kind = driver.MoveWrite
 			if l.live[i].appends++; l.live[i].appends > l.Txn.PerKey {
 				l.live[i] = l.begin(i)

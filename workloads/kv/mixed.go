@@ -3,6 +3,7 @@ package kv
 import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/base/sampling"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 )
@@ -64,7 +65,7 @@ func (w *mixed) Run(t env.Task, c *driver.Client) {
 // once does one operation. In overtime it picks a manner of reading registers that has not
 // succeeded yet, because a slow run may draw a rare one too seldom.
 func (w *mixed) once(t env.Task, c *driver.Client) driver.Outcome {
-	p := w.parts[driver.Weighted(c.Rand, w.weights...)]
+	p := w.parts[sampling.Weighted(c.Rand, w.weights...)]
 	if r, ok := p.(*registers); ok && w.overtime {
 		for _, manner := range r.manners() {
 			if w.Succeeded[manner] == 0 && c.Rand.IntN(2) == 0 {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/base/sampling"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 )
@@ -44,7 +45,7 @@ func (r *registers) draw(rng *rand.Rand) int { return driver.HotOr(rng, r.Keys, 
 func (r *registers) Once(t env.Task, c *driver.Client) driver.Outcome {
 	i := r.draw(c.Rand)
 	m := r.Mix
-	switch driver.Weighted(c.Rand, m.Read, m.Write, m.CAS, m.Delete, m.Scan, m.Reverse, m.Batch, m.Past) {
+	switch sampling.Weighted(c.Rand, m.Read, m.Write, m.CAS, m.Delete, m.Scan, m.Reverse, m.Batch, m.Past) {
 	case 0:
 		return r.single(t, c, r.get(i))
 	case 1:

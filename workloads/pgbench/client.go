@@ -10,10 +10,11 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
-	"simulacrum/internal/excuse"
+	"simulacrum/internal/base/sampling"
+	"simulacrum/internal/sqlgen/sqlclient"
+	"simulacrum/internal/verdict/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/internal/sqlclient"
 )
 
 // client is one incarnation of a client. It implements host.
@@ -229,7 +230,7 @@ func (c *client) next(pause time.Duration) (driver.ScriptStart, bool) {
 		}
 		return driver.ScriptStart{}, false
 	}
-	i := driver.Weighted(c.Rand, c.w.weights...)
+	i := sampling.Weighted(c.Rand, c.w.weights...)
 	return driver.ScriptStart{At: time.Duration(c.Now()) + pause, Client: c.Name(), Script: o.Scripts[i].Name, Seed: int64(c.Rand.Uint32())}, true
 }
 

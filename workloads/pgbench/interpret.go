@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"simulacrum/workloads/internal/sqlclient"
+	"simulacrum/internal/sqlgen/sqlclient"
 )
 
 // Result is the outcome of one statement. Here NULL is "", as in pgbench.

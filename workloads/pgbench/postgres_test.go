@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
 )
 
 func TestExpressionsAgreeWithPgbench(t *testing.T) {

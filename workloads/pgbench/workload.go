@@ -11,9 +11,9 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/sqlgen/sqlclient"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/internal/sqlclient"
 )
 
 // Name is the workload's name in scenarios.

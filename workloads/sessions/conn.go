@@ -6,9 +6,9 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"simulacrum/internal/sqlgen/wire"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/internal/wire"
 )
 
 // Conn is a connection that runs query strings.

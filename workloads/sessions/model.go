@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/workloads/internal/sqlclient"
+	"simulacrum/internal/sqlgen/sqlclient"
 )
 
 // state is the part of a session that a rollback restores.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"simulacrum/internal/sqlgen/wire"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/internal/wire"
 )
 
 // Server is a server of the PostgreSQL protocol as a client sees it.

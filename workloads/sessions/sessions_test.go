@@ -11,8 +11,8 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/cluster/sqltest"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/sessions"
 )

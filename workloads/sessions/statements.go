@@ -10,8 +10,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"simulacrum/workloads/internal/sqlname"
-	"simulacrum/workloads/internal/wire"
+	"simulacrum/internal/sqlgen/sqlname"
+	"simulacrum/internal/sqlgen/wire"
 )
 
 // Schema creates the table that all sessions share.

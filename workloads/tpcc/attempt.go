@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"simulacrum/workloads/internal/sqlclient"
+	"simulacrum/internal/sqlgen/sqlclient"
 )
 
 // attempt runs the statements of one attempt of a transaction.

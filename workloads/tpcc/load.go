@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/workloads/internal/sqlclient"
+	"simulacrum/internal/sqlgen/sqlclient"
 )
 
 // Answer is the outcome of one statement.

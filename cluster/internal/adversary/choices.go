@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/swarm"
+	"simulacrum/internal/base/swarm"
 	"simulacrum/sim/env"
 )
 

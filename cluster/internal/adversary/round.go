@@ -16,7 +16,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 	"simulacrum/db/server"
-	"simulacrum/internal/swarm"
+	"simulacrum/internal/base/swarm"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"

@@ -10,6 +10,6 @@
 //
 // Boundaries chooses where the storage engine takes the path sync-between-batches.
 //
-// internal/twobuilds copies this package with the db of another commit, so it may import only db,
+// internal/host/twobuilds copies this package with the db of another commit, so it may import only db,
 // sim/env and libraries.
 package forced

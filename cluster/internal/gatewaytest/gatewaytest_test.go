@@ -10,7 +10,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/kvclient"
 	"simulacrum/db/rules"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 )
 

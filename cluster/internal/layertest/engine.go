@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"simulacrum/db/storage"
-	"simulacrum/internal/swarm"
+	"simulacrum/internal/base/swarm"
 	"simulacrum/sim/env"
 )
 

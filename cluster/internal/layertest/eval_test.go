@@ -7,7 +7,7 @@ import (
 	"simulacrum/db/batcheval"
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 func TestEvaluationNoticesWrongResults(t *testing.T) {

@@ -2,7 +2,7 @@
 //
 //	cluster --> oldbuild <-- copy of adapter --> copy of the commit's db
 //
-// internal/twobuilds makes the copies, whose Go types differ from the working tree's. So the interface
+// internal/host/twobuilds makes the copies, whose Go types differ from the working tree's. So the interface
 // has only plain types, those of sim/env, and values in their stored encodings.
 //
 // Fault model: that of any node. A value that the other side cannot decode is a violation.

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/types"
 )
 

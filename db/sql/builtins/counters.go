@@ -1,7 +1,7 @@
 package builtins
 
 import (
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )

@@ -3,7 +3,7 @@ package builtins
 import (
 	"math/big"
 
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/types"
 
 	"github.com/cockroachdb/apd/v3"

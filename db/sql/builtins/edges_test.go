@@ -8,11 +8,11 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
-	_ "simulacrum/internal/roomy"
-	"simulacrum/internal/soak"
+	_ "simulacrum/internal/host/roomy"
+	"simulacrum/internal/host/soak"
 )
 
 // extremes adds to samples the values that PostgreSQL cannot take or gets wrong.

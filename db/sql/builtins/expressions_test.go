@@ -6,13 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/builtins"
+	"simulacrum/db/sql/internal/build"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/parser"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 func newContext(postgres bool) *scalar.Context {

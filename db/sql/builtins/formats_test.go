@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/types"
 	"simulacrum/internal/tools/formats"
 )

@@ -3,7 +3,7 @@ package builtins
 import (
 	"slices"
 
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 )
 
 // Identity names a function, operator or aggregate to another node of the same build: its name, and its place among those of that name.

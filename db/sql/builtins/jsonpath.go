@@ -1,8 +1,8 @@
 package builtins
 
 import (
-	"simulacrum/db/sql/jsonpath"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/jsonpath"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )

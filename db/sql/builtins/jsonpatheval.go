@@ -10,8 +10,8 @@ import (
 
 	"github.com/cockroachdb/apd/v3"
 
-	"simulacrum/db/sql/jsonpath"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/jsonpath"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )

@@ -1,6 +1,6 @@
 package builtins
 
-import "simulacrum/db/sql/scalar"
+import "simulacrum/db/sql/internal/scalar"
 
 // addLargeObjects registers the functions for large objects, which the session implements.
 func addLargeObjects(b *tables) {

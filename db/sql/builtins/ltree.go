@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"simulacrum/db/sql/internal/ltree"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/go-crypt/x/bcrypt"
 	"github.com/go-crypt/x/crypt"
 
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )

@@ -5,7 +5,7 @@ import (
 	"regexp/syntax"
 	"strings"
 
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 )
 
 // A search takes time for each character and each instruction of the pattern. A long one reads its

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/types"
 )
 

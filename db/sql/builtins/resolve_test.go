@@ -3,7 +3,7 @@ package builtins
 import (
 	"testing"
 
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/types"
 )
 

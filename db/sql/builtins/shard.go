@@ -3,7 +3,7 @@ package builtins
 import (
 	"github.com/cespare/xxhash/v2"
 
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )

@@ -4,7 +4,7 @@ import (
 	"math"
 	"math/big"
 
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/types"
 
 	"github.com/cockroachdb/apd/v3"

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
+	"simulacrum/db/sql/internal/tsearch"
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/db/sql/tsearch"
 	"simulacrum/db/sql/types"
 )
 

@@ -3,9 +3,9 @@ package builtins
 import (
 	"slices"
 
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
+	"simulacrum/db/sql/internal/tsearch"
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/db/sql/tsearch"
 	"simulacrum/db/sql/types"
 )
 

@@ -3,7 +3,7 @@ package builtins
 import (
 	"strings"
 
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 

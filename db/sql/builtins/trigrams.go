@@ -3,8 +3,8 @@ package builtins
 import (
 	"strconv"
 
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/internal/trigram"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )

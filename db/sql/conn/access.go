@@ -8,7 +8,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/flow"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"simulacrum/db/hlc"
-	"simulacrum/db/sql/admin"
+	"simulacrum/db/sql/internal/admin"
 	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"

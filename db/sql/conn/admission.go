@@ -6,7 +6,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"simulacrum/db/admission"
+	"simulacrum/db/internal/admission"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/sim/env"
 )

@@ -9,7 +9,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/flow"
 	"simulacrum/db/sql/schema"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 )

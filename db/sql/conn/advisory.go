@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"simulacrum/db/kv"
-	"simulacrum/db/sql/advisory"
+	"simulacrum/db/sql/internal/advisory"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"simulacrum/db/kv"
-	"simulacrum/db/sql/advisory"
+	"simulacrum/db/sql/internal/advisory"
 	"simulacrum/db/sql/internal/gateways"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"

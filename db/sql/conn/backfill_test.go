@@ -12,7 +12,7 @@ import (
 	"simulacrum/db/rules"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/schema"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 )
 

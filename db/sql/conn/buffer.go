@@ -3,8 +3,8 @@ package conn
 import (
 	"slices"
 
-	"simulacrum/db/sql/admin"
-	"simulacrum/db/sql/portal"
+	"simulacrum/db/sql/internal/admin"
+	"simulacrum/db/sql/internal/portal"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )

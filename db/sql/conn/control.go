@@ -4,13 +4,13 @@ import (
 	"slices"
 
 	"simulacrum/db/kv"
-	"simulacrum/db/sql/advisory"
+	"simulacrum/db/sql/internal/advisory"
 	"simulacrum/db/sql/internal/largeobject"
-	"simulacrum/db/sql/portal"
+	"simulacrum/db/sql/internal/portal"
+	"simulacrum/db/sql/internal/txnstate"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
-	"simulacrum/db/sql/txnstate"
 	"simulacrum/sim/env"
 )
 

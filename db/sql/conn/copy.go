@@ -7,9 +7,9 @@ import (
 	"strconv"
 
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/copydata"
 	"simulacrum/db/sql/exec"
-	"simulacrum/db/sql/portal"
+	"simulacrum/db/sql/internal/copydata"
+	"simulacrum/db/sql/internal/portal"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"

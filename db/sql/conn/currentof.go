@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/portal"
+	"simulacrum/db/sql/internal/build"
+	"simulacrum/db/sql/internal/portal"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"

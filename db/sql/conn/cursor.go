@@ -3,10 +3,10 @@ package conn
 import (
 	"cmp"
 	"simulacrum/db/rules"
-	"simulacrum/db/sql/portal"
+	"simulacrum/db/sql/internal/portal"
+	"simulacrum/db/sql/internal/txnstate"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
-	"simulacrum/db/sql/txnstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
 )

@@ -5,14 +5,14 @@ import (
 	"slices"
 	"time"
 
-	"simulacrum/db/sql/advisory"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/exec"
+	"simulacrum/db/sql/internal/advisory"
+	"simulacrum/db/sql/internal/portal"
+	"simulacrum/db/sql/internal/txnstate"
 	"simulacrum/db/sql/lease"
-	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/tree"
-	"simulacrum/db/sql/txnstate"
 	"simulacrum/sim/env"
 )
 

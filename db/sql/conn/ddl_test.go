@@ -13,9 +13,9 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/sqlgen/ddl"
 	"simulacrum/sim/env"
-	"simulacrum/workloads/ddl"
 )
 
 // TestPredictedStates: a client that changes a table and its rows, one statement after the other, is told what a model of the table

@@ -2,8 +2,8 @@ package conn
 
 import (
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/settings"
 	"simulacrum/db/sql/schema"
-	"simulacrum/db/sql/settings"
 	"simulacrum/db/sql/tree"
 )
 

@@ -8,7 +8,7 @@ import (
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/flow"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 )

@@ -8,10 +8,10 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
-	"simulacrum/db/sql/distribute"
 	"simulacrum/db/sql/flow"
+	"simulacrum/db/sql/internal/distribute"
+	"simulacrum/db/sql/internal/portal"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
 )

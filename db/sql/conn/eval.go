@@ -6,7 +6,7 @@ import (
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/sql/exec"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/db/sql/virtual"

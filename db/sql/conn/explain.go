@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/db/sql/admin"
 	"simulacrum/db/sql/exec"
 	"simulacrum/db/sql/flow"
+	"simulacrum/db/sql/internal/admin"
+	"simulacrum/db/sql/internal/portal"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"

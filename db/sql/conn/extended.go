@@ -5,11 +5,11 @@ import (
 	"strings"
 
 	"simulacrum/db/kv"
-	"simulacrum/db/sql/portal"
+	"simulacrum/db/sql/internal/portal"
+	"simulacrum/db/sql/internal/txnstate"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
-	"simulacrum/db/sql/txnstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/db/sql/virtual"
 	"simulacrum/sim/env"

@@ -3,7 +3,7 @@ package conn
 import (
 	"testing"
 
-	"simulacrum/db/sql/notify"
+	"simulacrum/db/sql/internal/notify"
 	"simulacrum/db/sql/types"
 	"simulacrum/internal/tools/formats"
 )

@@ -9,7 +9,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/rules"
 	"simulacrum/db/sql/conn"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 )
 

@@ -1,7 +1,10 @@
 package conn
 
 import (
-	"simulacrum/db/sql/admin"
+	"slices"
+
+	"simulacrum/db/sql/internal/admin"
+	"simulacrum/db/sql/internal/distribute"
 	"simulacrum/sim/env"
 )
 
@@ -18,7 +21,8 @@ var (
 		Doc: "about how many bytes of rows one message to a simulated client carries"}
 )
 
-// Knobs lists the tunables of the package and of package admin.
+// Knobs returns the tunables of this package, and of the internal packages that it uses.
 func Knobs() []*env.Knob {
-	return append([]*env.Knob{knobResultBuffer, knobCachedStatements, knobCopyRows, knobCopyBytes, knobMessageBytes}, admin.Knobs()...)
+	own := []*env.Knob{knobResultBuffer, knobCachedStatements, knobCopyRows, knobCopyBytes, knobMessageBytes}
+	return slices.Concat(distribute.Knobs(), own, admin.Knobs())
 }

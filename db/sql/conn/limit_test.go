@@ -9,8 +9,8 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 )
 

@@ -2,7 +2,7 @@ package conn
 
 import (
 	"simulacrum/db/hlc"
-	"simulacrum/db/sql/notify"
+	"simulacrum/db/sql/internal/notify"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"

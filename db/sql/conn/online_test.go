@@ -12,7 +12,7 @@ import (
 	"simulacrum/db/kvclient"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 )
 

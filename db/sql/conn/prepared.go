@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"simulacrum/db/sql/build"
-	"simulacrum/db/sql/portal"
+	"simulacrum/db/sql/internal/build"
+	"simulacrum/db/sql/internal/portal"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"

@@ -1,7 +1,7 @@
 package conn
 
 import (
-	"simulacrum/db/sql/advisory"
+	"simulacrum/db/sql/internal/advisory"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/tree"
 )

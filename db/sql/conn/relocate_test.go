@@ -9,7 +9,7 @@ import (
 
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // TestRelocatedAmongWriters: a table becomes REGIONAL BY ROW, gets a unique index and ceases to be so again, each by a job, while clients of

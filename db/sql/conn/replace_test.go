@@ -8,7 +8,7 @@ import (
 
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // TestReplacedAmongWriters: a column goes, another gets another type, and the table another primary key, each by a job, while clients write

@@ -5,8 +5,8 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/settings"
 	"simulacrum/db/sql/schema"
-	"simulacrum/db/sql/settings"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/sim/env"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"simulacrum/db/sql/admin"
+	"simulacrum/db/sql/internal/admin"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"

@@ -5,12 +5,12 @@ import (
 	"strings"
 
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/portal"
+	"simulacrum/db/sql/internal/portal"
+	"simulacrum/db/sql/internal/settings"
+	"simulacrum/db/sql/internal/txnstate"
 	"simulacrum/db/sql/schema"
-	"simulacrum/db/sql/settings"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
-	"simulacrum/db/sql/txnstate"
 	"simulacrum/sim/env"
 )
 

@@ -1,7 +1,7 @@
 package conn
 
 import (
-	"simulacrum/db/sql/portal"
+	"simulacrum/db/sql/internal/portal"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )

@@ -14,7 +14,7 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 )
 

@@ -1,11 +1,11 @@
 package conn
 
 import (
-	"simulacrum/db/sql/portal"
+	"simulacrum/db/sql/internal/portal"
+	"simulacrum/db/sql/internal/txnstate"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
-	"simulacrum/db/sql/txnstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
 )

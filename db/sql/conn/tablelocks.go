@@ -5,16 +5,16 @@ import (
 	"slices"
 
 	"simulacrum/db/kv"
-	"simulacrum/db/sql/advisory"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/advisory"
+	"simulacrum/db/sql/internal/portal"
+	"simulacrum/db/sql/internal/txnstate"
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/search"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
-	"simulacrum/db/sql/txnstate"
 	"simulacrum/sim/env"
 )
 

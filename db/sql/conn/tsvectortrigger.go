@@ -7,8 +7,8 @@ import (
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/exec"
+	"simulacrum/db/sql/internal/tsearch"
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/db/sql/tsearch"
 	"simulacrum/db/sql/types"
 )
 

@@ -7,7 +7,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
-	"simulacrum/db/sql/admin"
+	"simulacrum/db/sql/internal/admin"
 	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"

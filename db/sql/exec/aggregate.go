@@ -9,8 +9,8 @@ import (
 
 	"github.com/cockroachdb/apd/v3"
 
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )

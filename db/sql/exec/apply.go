@@ -3,8 +3,8 @@ package exec
 import (
 	"encoding/binary"
 
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"simulacrum/db/sql/builtins"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
 )

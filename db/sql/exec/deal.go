@@ -3,8 +3,8 @@ package exec
 import (
 	"github.com/cespare/xxhash/v2"
 
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
 )
 

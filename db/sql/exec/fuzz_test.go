@@ -3,9 +3,9 @@ package exec
 import (
 	"testing"
 
+	"simulacrum/db/internal/fuzztest"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/tools/fuzztest"
 )
 
 // FuzzDecodeBatch covers the rows that flows send.

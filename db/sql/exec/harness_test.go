@@ -10,10 +10,10 @@ import (
 	"pgregory.net/rapid"
 
 	"simulacrum/db/sql/fetch"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
-	_ "simulacrum/internal/roomy"
+	_ "simulacrum/internal/host/roomy"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"

@@ -7,9 +7,9 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/rules"
 	"simulacrum/db/sql/fetch"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/row"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )

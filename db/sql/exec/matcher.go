@@ -3,8 +3,8 @@ package exec
 import (
 	"slices"
 
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
 )
 

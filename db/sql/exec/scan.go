@@ -4,8 +4,8 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/fetch"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
 )
 

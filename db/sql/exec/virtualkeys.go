@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
 )
 

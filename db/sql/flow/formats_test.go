@@ -13,9 +13,9 @@ import (
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/exec"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/row"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
 	"simulacrum/internal/tools/formats"
 )

@@ -7,12 +7,12 @@ import (
 
 	"simulacrum/db/codec"
 	"simulacrum/db/hlc"
+	"simulacrum/db/internal/fuzztest"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/tools/fuzztest"
 	"simulacrum/sim/env"
 )
 

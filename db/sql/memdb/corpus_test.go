@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/soak"
-	"simulacrum/internal/suites"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/suites"
 )
 
 var (

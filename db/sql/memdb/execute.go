@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 
 	"simulacrum/db/sql/exec"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )

@@ -1,3 +1,3 @@
 package memdb
 
-import _ "simulacrum/internal/roomy" // these tests allocate much and keep little
+import _ "simulacrum/internal/host/roomy" // these tests allocate much and keep little

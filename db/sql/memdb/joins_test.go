@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"simulacrum/db/sql/memdb"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 var trees = flag.Int("trees", soak.Size(100, 400), "how many random trees of joins")

@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"simulacrum/db/keys"
-	"simulacrum/db/sql/distribute"
 	"simulacrum/db/sql/exec"
-	"simulacrum/db/sql/memo"
+	"simulacrum/db/sql/internal/distribute"
+	"simulacrum/db/sql/internal/memo"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
 )
 

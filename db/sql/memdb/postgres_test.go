@@ -1,5 +1,3 @@
-//lint:file-ignore SA1019 these tests also cover the deprecated entry points of package queries
-
 package memdb_test
 
 import (
@@ -11,9 +9,9 @@ import (
 
 	"simulacrum/db/sql/memdb"
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
-	"simulacrum/workloads/queries"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/sqlgen/queries"
 )
 
 // PostgreSQL is asked over every fourth schema, since a database takes it longer than its queries.
@@ -26,7 +24,7 @@ func TestRandomQueriesAsPostgreSQL(t *testing.T) {
 	server := postgres.Start(t)
 	compared, refused := 0, map[sqlstate.Code]int{}
 	for seed := *first; seed < *first+uint64(*schemas); seed += every {
-		suite := queries.NewSuite(seed)
+		suite := queries.BasicSuite(seed)
 		name, err := server.Database()
 		if err != nil {
 			t.Fatal(err)

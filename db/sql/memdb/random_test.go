@@ -1,5 +1,3 @@
-//lint:file-ignore SA1019 these tests also cover the deprecated entry points of package queries
-
 package memdb_test
 
 import (
@@ -12,8 +10,8 @@ import (
 	"simulacrum/db/sql/search"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/soak"
-	"simulacrum/workloads/queries"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/sqlgen/queries"
 )
 
 var (
@@ -65,7 +63,7 @@ func TestRandomQueries(t *testing.T) {
 	soak.Slow(t)
 	total := 0
 	for seed := *first; seed < *first+uint64(*schemas); seed++ {
-		f, n, err := queries.Run(client{memdb.New()}, queries.Options{Seed: seed, Queries: 60, Rules: search.AllRules(), Only: *oracle})
+		f, n, err := queries.Basic{Seed: seed, Queries: 60, Rules: search.AllRules(), Only: *oracle}.Run(client{memdb.New()})
 		if err != nil {
 			t.Fatal(err)
 		}

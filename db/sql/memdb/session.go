@@ -2,7 +2,7 @@ package memdb
 
 import (
 	"simulacrum/db/sql/exec"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
-	"simulacrum/db/sql/admin"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/admin"
 	keyrow "simulacrum/db/sql/row"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"

@@ -10,8 +10,8 @@ import (
 
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/internal/soak"
-	"simulacrum/internal/suites"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/suites"
 )
 
 // record is a statement of the corpus, and whether its test expects success.

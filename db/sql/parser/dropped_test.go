@@ -10,8 +10,8 @@ import (
 
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/tree"
-	"simulacrum/internal/soak"
-	"simulacrum/internal/suites"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/suites"
 )
 
 // noiseWords may leave no trace in the tree, because they are optional or state a default. FULL

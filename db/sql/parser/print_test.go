@@ -8,7 +8,7 @@ import (
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // forget removes from a tree what printing may change: positions, and the text of a view as written.

@@ -7,10 +7,10 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"simulacrum/db/sql/copydata"
+	"simulacrum/db/internal/fuzztest"
+	"simulacrum/db/sql/internal/copydata"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/tools/fuzztest"
 )
 
 // FuzzMessage covers the bodies of a client's messages. Kind 0 stands for the startup packet.

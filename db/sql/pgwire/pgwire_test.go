@@ -19,8 +19,8 @@ import (
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/rpc"
 	"simulacrum/db/sql/pgwire"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 )
 

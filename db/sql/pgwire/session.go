@@ -15,7 +15,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/rpc"
 	"simulacrum/db/sql/conn"
-	"simulacrum/db/sql/notify"
+	"simulacrum/db/sql/internal/notify"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"

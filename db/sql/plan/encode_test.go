@@ -5,11 +5,11 @@ import (
 	"reflect"
 	"testing"
 
+	"simulacrum/db/internal/fuzztest"
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/tools/fuzztest"
 )
 
 func column(c scalar.Col, t *types.Type) scalar.Expr { return &scalar.Var{Col: c, Typ: t} }

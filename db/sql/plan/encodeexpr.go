@@ -2,7 +2,7 @@ package plan
 
 import (
 	"simulacrum/db/sql/builtins"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/types"
 )
 

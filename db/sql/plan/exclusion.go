@@ -5,7 +5,7 @@ import (
 
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/types"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 )
 
 // Detail is how much Explain shows.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"simulacrum/db/keys"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 )
 
 // Gather has a part of the plan run on several nodes, next to the rows of one scan, and gives the rows of all of them.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 )
 
 // ErrConflictChanged reports that the row which ON CONFLICT found has changed since the snapshot.

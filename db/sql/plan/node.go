@@ -7,7 +7,7 @@ package plan
 
 import (
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
 )

@@ -3,7 +3,7 @@ package plan
 import (
 	"strings"
 
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 )
 
 // HomeFirst reads Home, which is near, and Rest only if Home had fewer than Enough rows: there can be no more, or no more are asked for.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/scalar"
 )
 
 // String is the join as SQL calls it.

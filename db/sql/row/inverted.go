@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"simulacrum/db/keys"
-	"simulacrum/db/sql/tsearch"
+	"simulacrum/db/sql/internal/tsearch"
 	"simulacrum/db/sql/types"
 )
 

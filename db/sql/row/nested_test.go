@@ -7,7 +7,7 @@ import (
 
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/types"
-	_ "simulacrum/internal/soak" // seeds rapid
+	_ "simulacrum/internal/host/soak" // seeds rapid
 
 	"github.com/cockroachdb/apd/v3"
 	"pgregory.net/rapid"

@@ -5,8 +5,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"simulacrum/db/sql/advisory"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/advisory"
 	"simulacrum/db/sql/schema/internal/tables"
 	"simulacrum/db/sql/tree"
 )

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/memo"
+	"simulacrum/db/sql/internal/memo"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 )
 
 // Access describes one way in which a plan reads a table. Each field has one of the values in

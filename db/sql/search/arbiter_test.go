@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/db/sql/build/testcat"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/build/testcat"
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/sqlstate"

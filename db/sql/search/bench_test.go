@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/db/sql/build/testcat"
+	"simulacrum/db/sql/internal/build/testcat"
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/cputime"
+	"simulacrum/internal/host/cputime"
 )
 
 // chain joins n tables, each with the next one.

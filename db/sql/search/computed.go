@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/memo"
+	"simulacrum/db/sql/internal/memo"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 )
 
 // stored reads the same table without the columns that only indexes hold, and with the columns that they are computed of.

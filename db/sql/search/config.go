@@ -1,12 +1,12 @@
 package search
 
 import (
-	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/memo"
-	"simulacrum/db/sql/norm"
+	"simulacrum/db/sql/internal/build"
+	"simulacrum/db/sql/internal/memo"
+	"simulacrum/db/sql/internal/norm"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
 )
 

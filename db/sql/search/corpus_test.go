@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/db/sql/build/testcat"
+	"simulacrum/db/sql/internal/build/testcat"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/parser"
-	"simulacrum/db/sql/scalar"
-	"simulacrum/internal/suites"
+	"simulacrum/internal/host/suites"
 )
 
 // record is a statement or query of a sqllogictest file.

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/db/sql/build/testcat"
+	"simulacrum/db/sql/internal/build/testcat"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 
 	"github.com/cockroachdb/datadriven"
 )

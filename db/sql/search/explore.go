@@ -3,9 +3,9 @@ package search
 import (
 	"slices"
 
-	"simulacrum/db/sql/memo"
+	"simulacrum/db/sql/internal/memo"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
 )
 

@@ -3,9 +3,9 @@ package search
 import (
 	"slices"
 
-	"simulacrum/db/sql/memo"
+	"simulacrum/db/sql/internal/memo"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 )
 
 // groupBy offers to group by hash, and in a stream over each order that begins with all keys.

@@ -2,9 +2,9 @@ package search
 
 import (
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/row"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
 )
 

@@ -4,10 +4,10 @@ import (
 	"math"
 	"slices"
 
-	"simulacrum/db/sql/memo"
-	"simulacrum/db/sql/norm"
+	"simulacrum/db/sql/internal/memo"
+	"simulacrum/db/sql/internal/norm"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 )
 
 // optimizer finds the cheapest plan of each group for each need.

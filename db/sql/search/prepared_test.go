@@ -3,7 +3,7 @@ package search
 import (
 	"testing"
 
-	"simulacrum/db/sql/build/testcat"
+	"simulacrum/db/sql/internal/build/testcat"
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/types"
 )

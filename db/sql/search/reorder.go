@@ -4,9 +4,9 @@ import (
 	"math/bits"
 	"slices"
 
-	"simulacrum/db/sql/memo"
+	"simulacrum/db/sql/internal/memo"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 )
 
 // exactJoins is up to how many tables all join orders are tried; beyond it the join that gives the fewest rows is made first, again and again.

@@ -1,9 +1,9 @@
 package search
 
 import (
-	"simulacrum/db/sql/build"
-	"simulacrum/db/sql/memo"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/build"
+	"simulacrum/db/sql/internal/memo"
+	"simulacrum/db/sql/internal/scalar"
 )
 
 // Call returns the procedure of a CALL statement, or nil. The plan of such a statement computes the

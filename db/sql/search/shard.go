@@ -5,8 +5,8 @@ import (
 
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
 )
 

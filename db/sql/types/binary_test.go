@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"simulacrum/db/codec"
+	"simulacrum/db/internal/fuzztest"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
-	"simulacrum/internal/tools/fuzztest"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
 
 	"github.com/jackc/pgx/v5"
 )

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"simulacrum/db/sql/jsonpath"
-	"simulacrum/db/sql/tsearch"
+	"simulacrum/db/sql/internal/jsonpath"
+	"simulacrum/db/sql/internal/tsearch"
 )
 
 // The families whose values are of the type Canonical.

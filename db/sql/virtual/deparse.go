@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"strings"
 
-	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/build"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/parser"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
 )

@@ -11,8 +11,8 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 )
 

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/builtins"
+	"simulacrum/db/sql/internal/build"
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"

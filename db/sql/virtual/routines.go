@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/parser"
-	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"

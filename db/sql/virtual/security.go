@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/build"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"

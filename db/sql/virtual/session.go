@@ -3,8 +3,8 @@ package virtual
 import (
 	"strconv"
 
-	"simulacrum/db/sql/advisory"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/advisory"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/types"
 )

@@ -6,7 +6,7 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/internal/app/sqlscan"
 	"simulacrum/internal/app/txnlog"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 )
 
 // blocks follows the transaction blocks of a run. A driver can mishandle a block in two ways that no
@@ -14,7 +14,7 @@ import (
 type blocks struct {
 	latest map[uint64]*block // by connection
 
-	cuts []outside.FaultSpec
+	cuts []faultspec.Spec
 	// tried has the names of each statement in cuts and of its predecessor. A transfer may update both
 	// accounts with one statement, and only a cut at the second loses half of it.
 	tried map[[2]string]bool
@@ -88,7 +88,7 @@ func (b *blocks) addResponse(id uint64, number int64) {
 
 // addCommit adds the cuts for a block whose commit is eligible for faults. It skips the statements
 // without a response of their own: to the client, a cut there is one before the commit.
-func (b *blocks) addCommit(id uint64, filter outside.Filter) {
+func (b *blocks) addCommit(id uint64, filter faultspec.Filter) {
 	x := b.latest[id]
 	if x == nil {
 		return
@@ -101,14 +101,14 @@ func (b *blocks) addCommit(id uint64, filter outside.Filter) {
 		}
 		b.tried[pair] = true
 		b.cuts = append(b.cuts,
-			outside.FaultSpec{Action: outside.Cut, Point: outside.AtStatement, N: s.number, Filter: filter},
-			outside.FaultSpec{Action: outside.Cut, Point: outside.BeforeResponse, N: s.response, Filter: filter})
+			faultspec.Spec{Action: faultspec.Cut, Point: faultspec.AtStatement, N: s.number, Filter: filter},
+			faultspec.Spec{Action: faultspec.Cut, Point: faultspec.BeforeResponse, N: s.response, Filter: filter})
 	}
 }
 
 // StatementCuts returns a cut before and one after the statements of the blocks that have committed.
 // Of the statements with the same text and the same predecessor, it has only the first.
-func (c *Counts) StatementCuts() []outside.FaultSpec {
+func (c *Counts) StatementCuts() []faultspec.Spec {
 	if c.blocks == nil {
 		return nil
 	}

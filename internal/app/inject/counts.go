@@ -12,7 +12,7 @@ import (
 	"simulacrum/internal/app/race"
 	"simulacrum/internal/app/sqlscan"
 	"simulacrum/internal/app/txnlog"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
@@ -24,28 +24,28 @@ type Counts struct {
 	// SkippedForDDL is the number of commits that write rows, and that only their DDL has excluded.
 	SkippedForDDL int64
 
-	filter outside.Filter
+	filter faultspec.Filter
 	places *places // a pointer, so that Counts stays comparable
 	blocks *blocks
 	log    *txnlog.Log
 }
 
 // Count starts counting the statements and commits that pass a filter. It does not affect the run.
-func (f *Faults) Count(filter outside.Filter) *Counts {
-	c := &Counts{filter: filter, places: &places{likely: map[outside.HoldSpec]bool{}}, log: new(txnlog.Log)}
+func (f *Faults) Count(filter faultspec.Filter) *Counts {
+	c := &Counts{filter: filter, places: &places{likely: map[faultspec.HoldSpec]bool{}}, log: new(txnlog.Log)}
 	c.blocks = &blocks{latest: map[uint64]*block{}, tried: map[[2]string]bool{}}
 	f.counts = append(f.counts, c)
 	return c
 }
 
 // steps returns the statements, commits or responses, whichever a point refers to. Rows are not logged.
-func (c *Counts) steps(point outside.Point) *txnlog.Steps {
+func (c *Counts) steps(point faultspec.Point) *txnlog.Steps {
 	switch {
-	case c.log == nil || point == outside.BetweenRows:
+	case c.log == nil || point == faultspec.BetweenRows:
 		return new(txnlog.Steps)
-	case point == outside.AtStatement:
+	case point == faultspec.AtStatement:
 		return &c.log.Statements
-	case point == outside.BeforeResponse:
+	case point == faultspec.BeforeResponse:
 		return &c.log.Responses
 	}
 	return &c.log.Commits
@@ -53,17 +53,17 @@ func (c *Counts) steps(point outside.Point) *txnlog.Steps {
 
 // add counts a statement, a completed commit or a response, as eligible or as skipped. A filter excludes
 // DDL to protect migrations, so it does not exclude a commit of rows whose DDL is only incidental.
-func (c *Counts) add(point outside.Point, step txnlog.Step, r Request) {
-	step.Eligible = outside.Selects(c.filter, r.Statements)
-	if !step.Eligible && point == outside.AfterCommit {
+func (c *Counts) add(point faultspec.Point, step txnlog.Step, r Request) {
+	step.Eligible = faultspec.Selects(c.filter, r.Statements)
+	if !step.Eligible && point == faultspec.AfterCommit {
 		withDDL := c.filter
 		withDDL.WithoutDDL = false
-		step.HasDDL = outside.Selects(withDDL, r.Statements) && slices.ContainsFunc(r.Statements, writesRows)
+		step.HasDDL = faultspec.Selects(withDDL, r.Statements) && slices.ContainsFunc(r.Statements, writesRows)
 		step.Eligible = step.HasDDL && !r.Migrates()
 	}
 	c.steps(point).Add(step)
 	switch {
-	case point == outside.AtStatement:
+	case point == faultspec.AtStatement:
 		s := blockStatement{text: r.Statements[0].Text, step: step, next: len(c.log.Statements)}
 		if step.Eligible {
 			c.Statements++
@@ -73,7 +73,7 @@ func (c *Counts) add(point outside.Point, step txnlog.Step, r Request) {
 	case !step.Eligible && step.HasDDL:
 		c.SkippedForDDL++
 	case !step.Eligible:
-	case point == outside.BeforeResponse:
+	case point == faultspec.BeforeResponse:
 		c.Responses++
 		c.blocks.addResponse(r.Conn, c.Responses)
 	default:
@@ -103,12 +103,12 @@ func (f *Faults) StopCounting() { f.counts = nil }
 // Truncated reports whether the run had too many statements or commits for Named, Retried and
 // Duplicates to consider them all.
 func (c *Counts) Truncated() bool {
-	return max(len(*c.steps(outside.AtStatement)), len(*c.steps(outside.AfterCommit))) == txnlog.MaxSteps
+	return max(len(*c.steps(faultspec.AtStatement)), len(*c.steps(faultspec.AfterCommit))) == txnlog.MaxSteps
 }
 
 // Named converts a fault at the N-th counted statement, commit or response into one that finds it by name.
-func (c *Counts) Named(f outside.FaultSpec) outside.FaultSpec {
-	if f.Point != outside.Immediately && f.Of == "" {
+func (c *Counts) Named(f faultspec.Spec) faultspec.Spec {
+	if f.Point != faultspec.Immediately && f.Of == "" {
 		step, occurrence := c.steps(f.Point).Nth(f.N)
 		f.Of, f.N = step.Name, occurrence
 		// Whether DDL has an effect is not known before the commit, so only the name can select it.
@@ -122,7 +122,7 @@ func (c *Counts) Named(f outside.FaultSpec) outside.FaultSpec {
 func (c *Counts) Retried(in *Injection, baseline *Counts) bool {
 	point := in.interrupted
 	next, counted := in.next[c.log]
-	return counted && c.steps(point).Retried(in.step, next.step, point != outside.BeforeCommit, *baseline.steps(point))
+	return counted && c.steps(point).Retried(in.step, next.step, point != faultspec.BeforeCommit, *baseline.steps(point))
 }
 
 // Reaction returns what the program has sent after a fault at a commit. baseline is from a run without faults.
@@ -238,35 +238,35 @@ func describeCommit(c *txnlog.Commit, what string) string {
 
 // Holds returns a fault for each place between a read and a write at which a counted connection could
 // have been held. They are sorted, so that their order does not depend on the program's timing.
-func (c *Counts) Holds() []outside.FaultSpec { return c.sortedHolds(true) }
+func (c *Counts) Holds() []faultspec.Spec { return c.sortedHolds(true) }
 
 // FurtherHolds is like Holds, for the other steps at which a network or a server can be slow.
-func (c *Counts) FurtherHolds() []outside.FaultSpec { return c.sortedHolds(false) }
+func (c *Counts) FurtherHolds() []faultspec.Spec { return c.sortedHolds(false) }
 
-func (c *Counts) sortedHolds(likely bool) (all []outside.FaultSpec) {
+func (c *Counts) sortedHolds(likely bool) (all []faultspec.Spec) {
 	if c.places == nil {
 		return nil
 	}
 	for _, place := range c.places.order {
 		if c.places.likely[place] == likely {
-			all = append(all, outside.FaultSpec{Action: outside.Hold, Filter: c.filter, Hold: place})
+			all = append(all, faultspec.Spec{Action: faultspec.Hold, Filter: c.filter, Hold: place})
 		}
 	}
-	slices.SortFunc(all, func(a, b outside.FaultSpec) int { return cmp.Compare(a.String(), b.String()) })
+	slices.SortFunc(all, func(a, b faultspec.Spec) int { return cmp.Compare(a.String(), b.String()) })
 	return all
 }
 
 // places are those at which connections could have been held.
 type places struct {
-	order  []outside.HoldSpec
-	likely map[outside.HoldSpec]bool // see race.Arrival
+	order  []faultspec.HoldSpec
+	likely map[faultspec.HoldSpec]bool // see race.Arrival
 }
 
 // countPlace adds a place to the Counts that select its statements.
-func (f *Faults) countPlace(place outside.HoldSpec, a race.Arrival) {
+func (f *Faults) countPlace(place faultspec.HoldSpec, a race.Arrival) {
 	for _, c := range f.counts {
 		likely, known := c.places.likely[place]
-		if known && (likely || !a.Likely) || !outside.Selects(c.filter, a.Transaction()) {
+		if known && (likely || !a.Likely) || !faultspec.Selects(c.filter, a.Transaction()) {
 			continue
 		}
 		if !known {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"simulacrum/db/sql/conn"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/sim"
 )
 
@@ -20,9 +20,9 @@ func requestOf(sql string) (r Request) {
 
 func TestCommitsWithDDLAndRowsAreCounted(t *testing.T) {
 	f := New(nil, nil, nil)
-	c := f.Count(outside.Filter{WithoutDDL: true})
+	c := f.Count(faultspec.Filter{WithoutDDL: true})
 	for _, sql := range []string{"CREATE TABLE t (); SELECT 1", "DELETE FROM t", "CREATE TABLE u (); DELETE FROM t"} {
-		f.Reach(outside.AfterCommit, requestOf(sql))
+		f.Reach(faultspec.AfterCommit, requestOf(sql))
 	}
 	if c.Commits != 1 || c.SkippedForDDL != 1 {
 		t.Errorf("got %+v", c)
@@ -31,14 +31,14 @@ func TestCommitsWithDDLAndRowsAreCounted(t *testing.T) {
 
 func TestIncidentalDDLGetsFaults(t *testing.T) {
 	f := New(nil, nil, nil)
-	filter := outside.Filter{WithoutDDL: true}
+	filter := faultspec.Filter{WithoutDDL: true}
 	c := f.Count(filter)
 	ensure := requestOf("CREATE TABLE IF NOT EXISTS t (); DELETE FROM t")
-	f.Reach(outside.AfterCommit, ensure)
+	f.Reach(faultspec.AfterCommit, ensure)
 	ensure.KeptSchema = true
-	f.Reach(outside.AfterCommit, ensure)
-	f.Reach(outside.AfterCommit, requestOf("CREATE TEMP TABLE u (); DELETE FROM t"))
-	fault := c.Named(outside.FaultSpec{Point: outside.AfterCommit, N: 1, Filter: filter})
+	f.Reach(faultspec.AfterCommit, ensure)
+	f.Reach(faultspec.AfterCommit, requestOf("CREATE TEMP TABLE u (); DELETE FROM t"))
+	fault := c.Named(faultspec.Spec{Point: faultspec.AfterCommit, N: 1, Filter: filter})
 	if c.Commits != 2 || fault.N != 2 || fault.Filter.WithoutDDL {
 		t.Errorf("got %d commits, and the fault %v", c.Commits, fault)
 	}
@@ -55,18 +55,18 @@ func send(f *Faults, script string) {
 		switch {
 		case s.IsDML():
 			open = append(open, s)
-			f.Reach(outside.BeforeResponse, Request{Conn: 1, Statements: []conn.Statement{s}})
+			f.Reach(faultspec.BeforeResponse, Request{Conn: 1, Statements: []conn.Statement{s}})
 		case text == "BEGIN":
 			open = nil
 		case strings.HasPrefix(text, "COMMIT") && !aborted:
-			f.Reach(outside.AfterCommit, Request{Conn: 1, Statements: open, IsCommit: true})
+			f.Reach(faultspec.AfterCommit, Request{Conn: 1, Statements: open, IsCommit: true})
 		}
 	}
 }
 
 func countsOf(script string) *Counts {
 	f := New(func() sim.Time { return 1 }, nil, nil)
-	c := f.Count(outside.Filter{})
+	c := f.Count(faultspec.Filter{})
 	send(f, script)
 	return c
 }
@@ -111,11 +111,11 @@ func TestSwallowed(t *testing.T) {
 
 func TestCutBeforeTheResponseToACommitIsOneAfterIt(t *testing.T) {
 	f := New(func() sim.Time { return 1 }, nil, func(*Injection, uint64) {})
-	f.Arm(outside.FaultSpec{Action: outside.Cut, Point: outside.BeforeResponse, N: 1})
+	f.Arm(faultspec.Spec{Action: faultspec.Cut, Point: faultspec.BeforeResponse, N: 1})
 	r := requestOf("DELETE FROM t")
 	r.IsCommit = true
-	f.Reach(outside.BeforeResponse, r)
-	if got := f.Injections()[0].Named(); got.Point != outside.AfterCommit {
+	f.Reach(faultspec.BeforeResponse, r)
+	if got := f.Injections()[0].Named(); got.Point != faultspec.AfterCommit {
 		t.Errorf("got %v", got)
 	}
 }

@@ -5,10 +5,9 @@ import (
 
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/internal/app/faultspec"
 	"simulacrum/internal/app/racesearch"
 	"simulacrum/internal/app/txnlog"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/sim"
 )
 
@@ -50,21 +49,21 @@ type Request struct {
 }
 
 // requestPoint returns the last point that the request itself has passed when it reaches a point.
-func (r Request) requestPoint(point outside.Point) outside.Point {
+func (r Request) requestPoint(point faultspec.Point) faultspec.Point {
 	switch {
 	case !point.InResponse():
 		return point
 	case r.IsCommit:
-		return outside.AfterCommit
+		return faultspec.AfterCommit
 	}
-	return outside.AtStatement
+	return faultspec.AtStatement
 }
 
 // Injections returns all faults, in the order of their requests.
 func (f *Faults) Injections() []*Injection { return f.all }
 
 // Armed returns the faults that wait for a statement or commit, with N counted from this moment.
-func (f *Faults) Armed() (all []outside.FaultSpec) {
+func (f *Faults) Armed() (all []faultspec.Spec) {
 	for _, in := range f.armed {
 		fault := in.Fault
 		fault.N = in.remaining
@@ -74,16 +73,16 @@ func (f *Faults) Armed() (all []outside.FaultSpec) {
 }
 
 // Arm injects a fault at once, or makes it wait for its statement or commit.
-func (f *Faults) Arm(fault outside.FaultSpec) {
+func (f *Faults) Arm(fault faultspec.Spec) {
 	in := &Injection{Fault: fault, remaining: fault.N, seen: map[string]int64{}}
 	f.all = append(f.all, in)
-	if fault.Action == outside.Hold {
+	if fault.Action == faultspec.Hold {
 		if f.races.Active() { // otherwise the fault is reported as never reached
 			f.races.Hold(fault, in.recordHold)
 		}
 		return
 	}
-	if fault.Point == outside.Immediately {
+	if fault.Point == faultspec.Immediately {
 		f.inject(in, Request{})
 		return
 	}
@@ -103,10 +102,10 @@ func (f *Faults) Heal() {
 
 // BeforeStatement records a statement that is about to run, and returns the action that interrupts it,
 // or "". aborted is set if an error has failed the connection's transaction block.
-func (f *Faults) BeforeStatement(id uint64, s conn.Statement, aborted bool) outside.Action {
+func (f *Faults) BeforeStatement(id uint64, s conn.Statement, aborted bool) faultspec.Action {
 	f.log(loggedStatement{f.now(), id, s})
 	if s.IsDML() {
-		return f.Reach(outside.AtStatement, Request{Conn: id, Statements: []conn.Statement{s}})
+		return f.Reach(faultspec.AtStatement, Request{Conn: id, Statements: []conn.Statement{s}})
 	}
 	for _, c := range f.counts {
 		c.blocks.control(id, s, aborted)
@@ -115,9 +114,9 @@ func (f *Faults) BeforeStatement(id uint64, s conn.Statement, aborted bool) outs
 }
 
 // counts reports whether a step counts towards the fault's N.
-func (in *Injection) counts(point outside.Point, step txnlog.Step, r Request) bool {
+func (in *Injection) counts(point faultspec.Point, step txnlog.Step, r Request) bool {
 	f := &in.Fault
-	return f.Point == point && (f.Of == "" || txnlog.Matches(f.Of, step.Name)) && outside.Selects(f.Filter, r.Statements)
+	return f.Point == point && (f.Of == "" || txnlog.Matches(f.Of, step.Name)) && faultspec.Selects(f.Filter, r.Statements)
 }
 
 // MayDuplicate reports whether a commit is about to lose its response, or may repeat or undo an earlier one.
@@ -128,20 +127,20 @@ func (f *Faults) MayDuplicate(r Request) bool {
 	}
 	step := f.Namer.Step(r.Statements, r.FoundRows)
 	isDue := func(in *Injection) bool {
-		return in.remaining == 1 && (in.counts(outside.AfterCommit, step, r) || in.counts(outside.BeforeResponse, step, r))
+		return in.remaining == 1 && (in.counts(faultspec.AfterCommit, step, r) || in.counts(faultspec.BeforeResponse, step, r))
 	}
 	return slices.ContainsFunc(f.armed, isDue) || slices.ContainsFunc(f.counts, func(c *Counts) bool { return c.log.NeedsRows(step) })
 }
 
 // waitsAt reports whether some fault waits for a point.
-func (f *Faults) waitsAt(point outside.Point) bool {
+func (f *Faults) waitsAt(point faultspec.Point) bool {
 	return slices.ContainsFunc(f.armed, func(in *Injection) bool { return in.Fault.Point == point })
 }
 
 // Reach counts a visit of a point, and injects the faults that are due. It returns the action
 // that interrupts the request, or "" if there is none. If several would, the others wait for the
 // next point.
-func (f *Faults) Reach(point outside.Point, r Request) (interrupt outside.Action) {
+func (f *Faults) Reach(point faultspec.Point, r Request) (interrupt faultspec.Action) {
 	if f.traffic != nil {
 		f.traffic.add(faultspec.Place{Point: point, Name: f.Namer.Name(r.Statements, r.FoundRows)}, r)
 	}
@@ -155,7 +154,7 @@ func (f *Faults) Reach(point outside.Point, r Request) (interrupt outside.Action
 		step = f.Namer.Step(r.Statements, r.FoundRows)
 	}
 	// A commit is reached twice, and counts when it has completed.
-	if point != outside.BeforeCommit && point != outside.BetweenRows {
+	if point != faultspec.BeforeCommit && point != faultspec.BetweenRows {
 		for _, n := range f.counts {
 			n.add(point, step, r)
 		}
@@ -170,7 +169,7 @@ func (f *Faults) Reach(point outside.Point, r Request) (interrupt outside.Action
 			in.remaining--
 			continue
 		}
-		if in.Fault.Action != outside.ClusterFault && in.Fault.Action != outside.DropIdle {
+		if in.Fault.Action != faultspec.ClusterFault && in.Fault.Action != faultspec.DropIdle {
 			if interrupt != "" {
 				continue
 			}
@@ -205,12 +204,12 @@ func (f *Faults) inject(in *Injection, r Request) {
 }
 
 // ForcedError returns the error that an action sends to the client, or nil.
-func ForcedError(a outside.Action) error {
+func ForcedError(a faultspec.Action) error {
 	switch a {
-	case outside.SerializationFailure:
+	case faultspec.SerializationFailure:
 		return sqlstate.New(sqlstate.SerializationFailure, "restart transaction: injected serialization failure").
 			WithHint("Run the transaction again from its beginning.")
-	case outside.AmbiguousCommit:
+	case faultspec.AmbiguousCommit:
 		return sqlstate.New(sqlstate.StatementCompletionUnknown, "result is ambiguous: injected fault").
 			WithHint("The transaction may have been committed: check before you run it again.")
 	}

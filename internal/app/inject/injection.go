@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/checker/report"
 	"simulacrum/db/sql/conn"
 	"simulacrum/internal/app/txnlog"
-	"simulacrum/scenarios/outside"
+	"simulacrum/internal/verdict/report"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/sim"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/harness"
@@ -22,7 +22,7 @@ import (
 // Injection is a fault that was requested for a statement, commit or connection of an outside
 // program, and what became of it.
 type Injection struct {
-	Fault outside.FaultSpec
+	Fault faultspec.Spec
 	// At is when the fault was injected, or 0 if its statement or commit was never reached.
 	At sim.Time
 	// Effects is the number of connections that it affected.
@@ -36,7 +36,7 @@ type Injection struct {
 	seen map[string]int64 // the points that it has counted, by name
 	step txnlog.Step      // at which it was injected
 	// interrupted is Fault.Point, or for a response the last point of its statement or commit.
-	interrupted outside.Point
+	interrupted faultspec.Point
 	next        map[*txnlog.Log]position
 }
 
@@ -75,20 +75,20 @@ func (in *Injection) recordHold(since sim.Time) {
 // Name returns the fault without its filter.
 func (in *Injection) Name() string {
 	f := in.Fault
-	f.Filter = outside.Filter{}
+	f.Filter = faultspec.Filter{}
 	return f.String()
 }
 
 // Named returns a fault that finds the same statement or commit in another run, by its name and its
 // occurrence. If the fault was not injected at one, Named returns it unchanged. A cut before the
 // response to a commit becomes a cut after that commit, whose outcome a control run can reverse.
-func (in *Injection) Named() outside.FaultSpec {
+func (in *Injection) Named() faultspec.Spec {
 	f := in.Fault
 	if name := in.step.Name; name != "" {
 		f.Of, f.N = name, in.seen[name]
 	}
-	if f.Action == outside.Cut && f.Point == outside.BeforeResponse && in.interrupted == outside.AfterCommit {
-		f.Point = outside.AfterCommit
+	if f.Action == faultspec.Cut && f.Point == faultspec.BeforeResponse && in.interrupted == faultspec.AfterCommit {
+		f.Point = faultspec.AfterCommit
 	}
 	return f
 }
@@ -113,9 +113,9 @@ func (in *Injection) Timeline() string {
 // consequence returns what the client of an interrupted commit cannot see.
 func (in *Injection) consequence() string {
 	switch f := in.Named(); {
-	case f.Action != outside.Cut && f.Action != outside.AmbiguousCommit, !f.Point.AtCommit():
+	case f.Action != faultspec.Cut && f.Action != faultspec.AmbiguousCommit, !f.Point.AtCommit():
 		return ""
-	case f.Point == outside.AfterCommit:
+	case f.Point == faultspec.AfterCommit:
 		return ": the transaction committed, but the client cannot know"
 	}
 	return ": the transaction was rolled back, but the client cannot know"
@@ -135,7 +135,7 @@ func (in *Injection) whyNoEffect() string {
 // reportedInjections omits the cluster faults that were started, since the nemesis reports those.
 func reportedInjections(all []*Injection) []*Injection {
 	return slices.DeleteFunc(slices.Clone(all), func(in *Injection) bool {
-		return in.Fault.Action == outside.ClusterFault && in.At > 0
+		return in.Fault.Action == faultspec.ClusterFault && in.At > 0
 	})
 }
 

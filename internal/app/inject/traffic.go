@@ -3,8 +3,7 @@ package inject
 import (
 	"time"
 
-	"simulacrum/internal/app/faultspec"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 )
 
 // Traffic is what a running program has done so far, for a caller that aims faults while it runs.
@@ -26,15 +25,15 @@ func (f *Faults) WatchTraffic() *Traffic {
 }
 
 // Watches reports whether Reach must be called for a point in a response.
-func (f *Faults) Watches(point outside.Point) bool {
-	return f.traffic != nil || f.waitsAt(point) || point == outside.BeforeResponse && f.Counting()
+func (f *Faults) Watches(point faultspec.Point) bool {
+	return f.traffic != nil || f.waitsAt(point) || point == faultspec.BeforeResponse && f.Counting()
 }
 
 func (t *Traffic) add(p faultspec.Place, r Request) {
 	switch p.Point {
-	case outside.AtStatement:
+	case faultspec.AtStatement:
 		t.Statements++
-	case outside.AfterCommit:
+	case faultspec.AfterCommit:
 		t.Commits++
 		if r.Wrote {
 			t.RowCommits++

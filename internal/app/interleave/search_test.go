@@ -13,8 +13,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"simulacrum/internal/app/pgproxy"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
 )
 
 // schemaDatabase is a Database in a schema, which is faster to create than a database.

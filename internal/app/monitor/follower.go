@@ -17,7 +17,7 @@ import (
 	"simulacrum/internal/app/race"
 	"simulacrum/internal/app/sqlscan"
 	"simulacrum/internal/app/txnlog"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 )
 
 // follower reports the steps of one connection to the faults and to the search for races.
@@ -107,7 +107,7 @@ func (f *follower) beforeStatement(ctx context.Context, statement *pgproxy.State
 		f.unanswered = inject.Request{Conn: f.client.ID, Statements: []conn.Statement{recorded}}
 	}
 	var err error
-	if !recorded.IsDML() || !f.missesFault(outside.AtStatement, f.unanswered) {
+	if !recorded.IsDML() || !f.missesFault(faultspec.AtStatement, f.unanswered) {
 		err = errorOf(s.faults.BeforeStatement(f.client.ID, recorded, statement.Aborted))
 	}
 	if err != nil || statement.Aborted {
@@ -144,7 +144,7 @@ func (f *follower) afterStatement(s *pgproxy.Statement) {
 }
 
 // interrupt injects the faults that are due at a point of the commit, unless the server has passed it.
-func (f *follower) interrupt(point outside.Point) error {
+func (f *follower) interrupt(point faultspec.Point) error {
 	f.unanswered = f.request()
 	if f.missesFault(point, f.unanswered) {
 		return nil
@@ -153,8 +153,8 @@ func (f *follower) interrupt(point outside.Point) error {
 }
 
 // errorOf returns the error with which the proxy carries out an action, or nil.
-func errorOf(action outside.Action) error {
-	if action == outside.Cut {
+func errorOf(action faultspec.Action) error {
+	if action == faultspec.Cut {
 		return pgproxy.ErrCut
 	}
 	return inject.ForcedError(action)
@@ -174,7 +174,7 @@ func (f *follower) beforeCommit(ctx context.Context) error {
 		s.addCaveat(overlapCaveat)
 	}
 	if err == nil {
-		err = f.interrupt(outside.BeforeCommit)
+		err = f.interrupt(faultspec.BeforeCommit)
 	}
 	in := &inspection{needsRows: s.faults.MayDuplicate(f.request())}
 	if s.holds {
@@ -212,7 +212,7 @@ func (f *follower) afterCommit() (err error) {
 	if len(x.writers) > 0 {
 		s.commits++
 		f.commitsBefore++
-		err = f.interrupt(outside.AfterCommit)
+		err = f.interrupt(faultspec.AfterCommit)
 	}
 	// Even without its rows, a commit may be one that the program repeats after a later fault.
 	if len(x.writers) > 0 && len(s.faults.Injections()) > 0 {
@@ -278,7 +278,7 @@ func (f *follower) beforeResponse(ctx context.Context, failure *pgproto3.ErrorRe
 	_ = s.races.BeforeResponse(f.task(ctx), f.races.Connection, r) // a cancel request only ends the hold
 	request := f.unanswered
 	f.unanswered = inject.Request{}
-	if request.Statements != nil && s.faults.Reach(outside.BeforeResponse, request) == outside.Cut {
+	if request.Statements != nil && s.faults.Reach(faultspec.BeforeResponse, request) == faultspec.Cut {
 		return pgproxy.ErrCut
 	}
 	for _, acknowledge := range f.acknowledgments {

@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"simulacrum/checker"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 func TestInvariantsSeeHiddenWrites(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"simulacrum/checker"
 	"simulacrum/internal/app/race"
 	"simulacrum/internal/app/upstream"
-	"simulacrum/internal/soak"
-	"simulacrum/scenarios/outside"
+	"simulacrum/internal/host/soak"
+	"simulacrum/nemesis/faultspec"
 )
 
 // overlap runs a transaction twice, the second time while the first pauses after the statement held.
@@ -25,7 +25,7 @@ func overlap(t *testing.T, template *upstream.Copy, held string, statements []st
 	check(t, err)
 	session, err := Start(Config{Copy: database})
 	check(t, err)
-	check(t, session.Inject(outside.FaultSpec{Action: outside.Hold, Hold: outside.HoldSpec{Limit: time.Millisecond, Statement: race.StatementName(held)}}))
+	check(t, session.Inject(faultspec.Spec{Action: faultspec.Hold, Hold: faultspec.HoldSpec{Limit: time.Millisecond, Statement: race.StatementName(held)}}))
 	ended := make(chan error, 2)
 	request := func(pause func()) {
 		c, err := pgconn.Connect(t.Context(), session.URL())

@@ -16,7 +16,7 @@ import (
 	"simulacrum/internal/app/race"
 	"simulacrum/internal/app/racesearch"
 	"simulacrum/internal/app/upstream"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/run"
@@ -97,7 +97,7 @@ func (d *database) Answer(questions []*race.Question) error {
 func (d *database) LookUp([]*race.RowChange) error { return nil }
 
 func (s *Session) apply(in *inject.Injection, trigger uint64) {
-	if in.Fault.Action == outside.DropIdle {
+	if in.Fault.Action == faultspec.DropIdle {
 		in.Effects = s.proxy.DropIdle(trigger)
 	}
 	if in.Effects > 0 {
@@ -123,7 +123,7 @@ func (s *Session) addCaveat(text string) {
 func (s *Session) URL() string { return s.config.Copy.URL(s.proxy.Addr()) }
 
 // Count starts counting the statements and commits that pass a filter.
-func (s *Session) Count(filter outside.Filter) (*inject.Counts, error) {
+func (s *Session) Count(filter faultspec.Filter) (*inject.Counts, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.faults.Count(filter), nil
@@ -140,13 +140,13 @@ func (s *Session) StopCounting() error {
 }
 
 // Inject arms a fault. It must be called before the suite connects.
-func (s *Session) Inject(f outside.FaultSpec) error {
+func (s *Session) Inject(f faultspec.Spec) error {
 	if f.NeedsSimulator() {
 		return fmt.Errorf("the fault %q needs the simulated cluster", f)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.holds = s.holds || f.Action == outside.Hold
+	s.holds = s.holds || f.Action == faultspec.Hold
 	s.faults.Arm(f.Additional())
 	s.intervenes.Store(true)
 	return nil

@@ -11,11 +11,11 @@ import (
 
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/pgproxy"
+	"simulacrum/internal/app/postgres"
 	"simulacrum/internal/app/race"
 	"simulacrum/internal/app/upstream"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
-	"simulacrum/scenarios/outside"
+	"simulacrum/internal/host/soak"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/simtest/run"
 )
 
@@ -37,7 +37,7 @@ func startCounting(t testing.TB) (session *Session, counts *inject.Counts, targe
 	session, err = Start(Config{Copy: database})
 	check(t, err)
 	t.Cleanup(func() { session.Stop() })
-	counts, err = session.Count(outside.Filter{})
+	counts, err = session.Count(faultspec.Filter{})
 	check(t, err)
 	return session, counts, target
 }

@@ -8,7 +8,7 @@ import (
 	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/app/sqlscan"
 	"simulacrum/internal/app/txnlog"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 )
 
 // stepsPerConnection is how many statements or commits each other connection is expected to make while
@@ -26,7 +26,7 @@ func (f *follower) needsSplit(all []*pgproxy.Statement) bool {
 	f.commitsBefore = s.commits
 	// After a fault, the rows of a commit are compared to find out whether it is a duplicate.
 	lostResponse := slices.ContainsFunc(s.faults.Injections(), func(in *inject.Injection) bool {
-		return in.At > 0 && in.Named().Point == outside.AfterCommit
+		return in.At > 0 && in.Named().Point == faultspec.AfterCommit
 	})
 	mayDuplicate := lostResponse || slices.ContainsFunc(commits, func(commit []conn.Statement) bool {
 		return s.faults.MayDuplicate(inject.Request{Statements: commit})
@@ -37,9 +37,9 @@ func (f *follower) needsSplit(all []*pgproxy.Statement) bool {
 	if s.holds || mayDuplicate || hidesState {
 		return true
 	}
-	return slices.ContainsFunc(s.faults.Armed(), func(fault outside.FaultSpec) bool {
+	return slices.ContainsFunc(s.faults.Armed(), func(fault faultspec.Spec) bool {
 		requests := commits
-		if fault.Point == outside.AtStatement {
+		if fault.Point == faultspec.AtStatement {
 			requests = statements
 		}
 		own := 0
@@ -72,21 +72,21 @@ func (f *follower) requestsOf(all []*pgproxy.Statement) (statements, commits [][
 }
 
 // selects reports whether a fault counts a statement or a commit. The caller has the lock.
-func (s *Session) selects(fault outside.FaultSpec, statements []conn.Statement, foundRows bool) bool {
+func (s *Session) selects(fault faultspec.Spec, statements []conn.Statement, foundRows bool) bool {
 	named := fault.Of == "" || txnlog.Matches(fault.Of, s.faults.Namer.Step(statements, foundRows).Name)
-	return named && outside.Selects(fault.Filter, statements)
+	return named && faultspec.Selects(fault.Filter, statements)
 }
 
 // missesFault reports whether a fault is due at a point that the server has passed. The caller then
 // skips the point, since an error would misstate what the server did. It has the session's lock.
-func (f *follower) missesFault(point outside.Point, r inject.Request) bool {
+func (f *follower) missesFault(point faultspec.Point, r inject.Request) bool {
 	s := f.session
 	if !f.isBehind() {
 		return false
 	}
 	for _, fault := range s.faults.Armed() {
 		isDue := fault.Point == point && fault.N == 1 && s.selects(fault, r.Statements, r.FoundRows)
-		if isDue && fault.Action != outside.DropIdle {
+		if isDue && fault.Action != faultspec.DropIdle {
 			s.addCaveat("a fault was left out of a query that the server had received as a whole: " + string(fault.Action) + " " + string(point))
 			return true
 		}

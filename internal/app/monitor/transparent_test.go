@@ -19,10 +19,10 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 	"pgregory.net/rapid"
 
+	"simulacrum/internal/app/postgres"
 	"simulacrum/internal/app/upstream"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
-	"simulacrum/scenarios/outside"
+	"simulacrum/internal/host/soak"
+	"simulacrum/nemesis/faultspec"
 )
 
 var (
@@ -157,7 +157,7 @@ func startRoutes(t *testing.T) (direct *route, proxied []*route) {
 		check(t, err)
 		t.Cleanup(func() { session.Stop() })
 		if fault != "" {
-			spec, err := outside.ParseFault(fault)
+			spec, err := faultspec.Parse(fault)
 			check(t, err)
 			check(t, session.Inject(spec))
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/internal/postgres"
+	"simulacrum/internal/app/postgres"
 )
 
 // scripted is an Observer that returns given errors at commits, and blocks at SELECT 'held'.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"simulacrum/checker/observed"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/verdict/observed"
 )
 
 // Tracker follows the connections of one application.

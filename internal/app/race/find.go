@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"simulacrum/checker/history"
-	"simulacrum/checker/observed"
 	"simulacrum/db/sql/conn"
+	"simulacrum/internal/verdict/observed"
 )
 
 // Kind classifies a race. The more specific kinds come first.

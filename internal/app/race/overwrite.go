@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"simulacrum/db/sql/parser"
+	"simulacrum/db/sql/rowtext"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/app/rowtext"
 )
 
 // This file decides whether an overwrite has lost an update. A request that reads a column and then

@@ -9,7 +9,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/checker/report"
+	"simulacrum/internal/verdict/report"
 )
 
 // Scope is what joins the statements of each side of a race.

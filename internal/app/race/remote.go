@@ -6,7 +6,7 @@ import (
 	"sort"
 
 	"simulacrum/checker/history"
-	"simulacrum/checker/observed"
+	"simulacrum/internal/verdict/observed"
 )
 
 // Remote records the transactions of a connection to a server that reveals no keys or timestamps.

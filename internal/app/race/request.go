@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
-	"simulacrum/checker/observed"
 	"simulacrum/db/sql/conn"
+	"simulacrum/internal/verdict/observed"
 )
 
 // Statement is one execution of a statement.

@@ -6,7 +6,7 @@ import (
 	"sort"
 
 	"simulacrum/checker/history"
-	"simulacrum/checker/observed"
+	"simulacrum/internal/verdict/observed"
 )
 
 // RowChange asks for the values of a row directly before and after a commit that wrote it.

@@ -7,15 +7,15 @@ import (
 	"slices"
 	"time"
 
-	"simulacrum/checker/observed"
-	"simulacrum/scenarios/outside"
+	"simulacrum/internal/verdict/observed"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/sim/env"
 )
 
 // Place is a point in a request at which a connection can be held. Its Statement is a fingerprint.
-type Place outside.HoldPlace
+type Place faultspec.HoldPlace
 
-func placeOf(p outside.HoldPlace) Place {
+func placeOf(p faultspec.HoldPlace) Place {
 	p.Statement = StatementName(p.Statement)
 	return Place(p)
 }
@@ -105,9 +105,9 @@ type hold struct {
 }
 
 // Hold starts holding connections. It replaces the previous Scheduler.
-func (t *Tracker) Hold(h outside.HoldSpec) *Scheduler {
+func (t *Tracker) Hold(h faultspec.HoldSpec) *Scheduler {
 	t.scheduler = &Scheduler{
-		tracker: t, only: placeOf(h.Place()), then: placeOf(h.Then), limit: cmp.Or(h.Limit, outside.DefaultHold),
+		tracker: t, only: placeOf(h.Place()), then: placeOf(h.Then), limit: cmp.Or(h.Limit, faultspec.DefaultHold),
 		exactly: h.Exactly || h.Alone, again: h.Again, backoffs: map[approach]*backoff{},
 	}
 	if h.Alone {

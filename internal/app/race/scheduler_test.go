@@ -11,7 +11,7 @@ import (
 
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 )
 
 // scriptedClient runs statements, which are separated by semicolons, from a given time on. Each takes
@@ -49,7 +49,7 @@ func (c *coroutine) Park(_ string, d time.Duration) error {
 func (c *coroutine) Wake() { c.due = c.stage.now }
 
 func (s *stage) play(t *testing.T, fault string, clients ...scriptedClient) {
-	f, err := outside.ParseFault("hold connections " + fault)
+	f, err := faultspec.Parse("hold connections " + fault)
 	if err != nil || f.String() != "hold connections "+fault {
 		t.Fatalf("%s was parsed as %s: %v", fault, f, err)
 	}

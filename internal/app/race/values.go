@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"simulacrum/checker/observed"
-	"simulacrum/internal/app/rowtext"
+	"simulacrum/db/sql/rowtext"
+	"simulacrum/internal/verdict/observed"
 )
 
 // This file finds the overwrites of a race among the rows that both of its sides have written.

@@ -8,7 +8,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/db/sql/conn"
 	"simulacrum/internal/app/race"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/sim"
 	"simulacrum/simtest/spec"
 )
@@ -35,14 +35,14 @@ type Database interface {
 // Search is the state of the search in one run.
 type Search struct {
 	// OnPlace, if set, is called at each place at which a connection could be held.
-	OnPlace func(outside.HoldSpec, race.Arrival)
+	OnPlace func(faultspec.HoldSpec, race.Arrival)
 
 	config Config
 	db     Database
 
 	tracker   *race.Tracker   // nil once the history has been analyzed
 	scheduler *race.Scheduler // nil while connections are not held
-	filter    outside.Filter
+	filter    faultspec.Filter
 	onHeld    func(since sim.Time) // may be nil
 	late      bool                 // overtime has begun before any hold met another connection
 
@@ -60,7 +60,7 @@ func Start(c Config, db Database) *Search {
 	s := &Search{config: c, db: db}
 	s.tracker = race.NewTracker(func() time.Duration { return time.Duration(db.Now()) })
 	if c.Search {
-		s.Hold(outside.FaultSpec{Hold: outside.HoldSpec{Limit: time.Duration(c.Hold)}, Filter: outside.Filter{WithoutDDL: true}}, nil)
+		s.Hold(faultspec.Spec{Hold: faultspec.HoldSpec{Limit: time.Duration(c.Hold)}, Filter: faultspec.Filter{WithoutDDL: true}}, nil)
 	}
 	return s
 }
@@ -72,7 +72,7 @@ func (s *Search) Active() bool { return s != nil && s.tracker != nil }
 func (s *Search) Connect(client string) *race.Connection { return s.tracker.Connect(client) }
 
 // Hold starts holding connections as a fault describes. onHeld, if not nil, is called after each hold.
-func (s *Search) Hold(f outside.FaultSpec, onHeld func(since sim.Time)) {
+func (s *Search) Hold(f faultspec.Spec, onHeld func(since sim.Time)) {
 	s.scheduler = s.tracker.Hold(f.Hold)
 	s.schedulers = append(s.schedulers, s.scheduler)
 	s.filter = f.Filter
@@ -98,7 +98,7 @@ const lateHolds = 2
 // outlasted the faults. It is false if holds are longer than by default: without faults, those could
 // look like a lack of progress.
 func (s *Search) BelowQuota() bool {
-	if !s.Active() || !s.late || !s.config.Search || time.Duration(s.config.Hold) > outside.DefaultHold {
+	if !s.Active() || !s.late || !s.config.Search || time.Duration(s.config.Hold) > faultspec.DefaultHold {
 		return false
 	}
 	return !s.metConnection() || slices.ContainsFunc(s.places(), func(p *race.PlaceResult) bool { return p.Holds < lateHolds })
@@ -138,11 +138,11 @@ func (s *Search) arrive(t race.Task, a race.Arrival) error {
 		return nil
 	}
 	if s.OnPlace != nil {
-		s.OnPlace(outside.HoldSpec{Limit: time.Duration(s.config.Hold), Statement: a.Statement, Commit: a.Commit, Response: a.Response}, a)
+		s.OnPlace(faultspec.HoldSpec{Limit: time.Duration(s.config.Hold), Statement: a.Statement, Commit: a.Commit, Response: a.Response}, a)
 	}
 	arrived := s.db.Now()
 	over := s.db.Healed() && !s.BelowQuota()
-	if s.scheduler == nil || over || !s.scheduler.Watches(a) || !outside.Selects(s.filter, a.Transaction()) {
+	if s.scheduler == nil || over || !s.scheduler.Watches(a) || !faultspec.Selects(s.filter, a.Transaction()) {
 		return nil
 	}
 	// Another fault may replace the callback while the connection waits.

@@ -2,7 +2,7 @@ package racesearch
 
 import (
 	"simulacrum/checker/history"
-	"simulacrum/checker/report"
+	"simulacrum/internal/verdict/report"
 )
 
 // Sketch returns the race that has broken an invariant, or else the first that is a violation by

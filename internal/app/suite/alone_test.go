@@ -3,7 +3,7 @@ package suite
 import (
 	"testing"
 
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/simtest/run"
 )
 
@@ -38,7 +38,7 @@ func TestFailuresThatMustRepeatAlone(t *testing.T) {
 			t.Errorf("%+v: got %d", c, got)
 		}
 	}
-	cut := []outside.FaultSpec{{Action: outside.Cut}}
+	cut := []faultspec.Spec{{Action: faultspec.Cut}}
 	fails := func(tests ...string) evidence { return evidence{faults: cut, failed: true, tests: tests} }
 	for _, c := range []struct {
 		name  string

@@ -8,9 +8,10 @@ import (
 
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/monitor"
+	"simulacrum/internal/app/outside"
 	"simulacrum/internal/app/pgproxy"
 	"simulacrum/nemesis"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/simtest/run"
 )
 
@@ -24,9 +25,9 @@ const (
 type Target interface {
 	URL() string
 	// Count starts counting the statements and commits that pass a filter.
-	Count(outside.Filter) (*inject.Counts, error)
+	Count(faultspec.Filter) (*inject.Counts, error)
 	// Inject arms a fault, in addition to the earlier ones.
-	Inject(outside.FaultSpec) error
+	Inject(faultspec.Spec) error
 	// StopCounting returns an error if the database has halted.
 	StopCounting() error
 	// Holding reports whether a hold is delaying a connection.

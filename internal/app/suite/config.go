@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/simtest/cli/flags"
 )
 
@@ -33,18 +33,18 @@ type Config struct {
 	// At most one of these four chooses the faults. The default is random faults of all kinds.
 	EachCommit bool
 	EachRace   bool
-	Kinds      []string            // -faults: some of FaultKinds
-	Fixed      []outside.FaultSpec // -fault
+	Kinds      []string         // -faults: some of FaultKinds
+	Fixed      []faultspec.Spec // -fault
 
-	Filter outside.Filter // selects the statements and commits at which faults are injected
-	Hold   time.Duration  // the longest hold on Upstream; a Simulator has its own
-	Pairs  int            // the number of second holds that are tried with each place
+	Filter faultspec.Filter // selects the statements and commits at which faults are injected
+	Hold   time.Duration    // the longest hold on Upstream; a Simulator has its own
+	Pairs  int              // the number of second holds that are tried with each place
 
 	Findings bool     // a run does not fail if an injected error only reached the caller
 	Accept   []string // regular expressions for the names of harmless races and duplicate commits
 
 	// ObserveRun, if set, is called before a run's command starts, and done after it has ended.
-	ObserveRun func(Target, []outside.FaultSpec) (done func())
+	ObserveRun func(Target, []faultspec.Spec) (done func())
 
 	Sweep flags.Options // seeds, jobs, budget and output
 }

@@ -5,16 +5,16 @@ import (
 	"testing"
 
 	"simulacrum/internal/app/race"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/simtest/run"
 )
 
 func TestDiagnose(t *testing.T) {
-	cut := []outside.FaultSpec{{Action: outside.Cut, Point: outside.AfterCommit, N: 1}}
-	abort := []outside.FaultSpec{{Action: outside.SerializationFailure, Point: outside.BeforeCommit, N: 1}}
+	cut := []faultspec.Spec{{Action: faultspec.Cut, Point: faultspec.AfterCommit, N: 1}}
+	abort := []faultspec.Spec{{Action: faultspec.SerializationFailure, Point: faultspec.BeforeCommit, N: 1}}
 	fails, passes := evidence{faults: cut, failed: true, disrupted: true, abandoned: true}, evidence{faults: cut}
-	cutStatement := []outside.FaultSpec{{Action: outside.Cut, Point: outside.BeforeResponse, N: 1}}
-	idle := []outside.FaultSpec{{Action: outside.DropIdle}}
+	cutStatement := []faultspec.Spec{{Action: faultspec.Cut, Point: faultspec.BeforeResponse, N: 1}}
+	idle := []faultspec.Spec{{Action: faultspec.DropIdle}}
 	for _, c := range []struct {
 		name                   string
 		first, control, repeat evidence
@@ -35,7 +35,7 @@ func TestDiagnose(t *testing.T) {
 		{"stopped early", evidence{faults: idle, failed: true, disrupted: true, shortened: true}, passes, fails, run.ClassError},
 		{"did all its work", evidence{faults: idle, failed: true, disrupted: true}, passes, fails, run.ClassUnexplained},
 	} {
-		got, err := diagnose(c.first, func(folder string, _ []outside.FaultSpec) (evidence, error) {
+		got, err := diagnose(c.first, func(folder string, _ []faultspec.Spec) (evidence, error) {
 			return map[string]evidence{controlFolder: c.control, repeatFolder: c.repeat}[folder], nil
 		})
 		if err != nil || got.class != c.want {
@@ -62,7 +62,7 @@ func TestKnownFailuresHideNoOthers(t *testing.T) {
 }
 
 func TestDiagnoseHold(t *testing.T) {
-	hold := []outside.FaultSpec{{Action: outside.Hold}}
+	hold := []faultspec.Spec{{Action: faultspec.Hold}}
 	fails := func(tests ...string) evidence { return evidence{faults: hold, failed: true, busy: true, tests: tests} }
 	timesOut := func(tests ...string) evidence {
 		e := fails(tests...)
@@ -88,7 +88,7 @@ func TestDiagnoseHold(t *testing.T) {
 		{"flaky beside a delay", fails("a", "b"), fails("a"), fails("a"), run.ClassUnexplained},
 		{"control misses the hold", fails("a"), evidence{}, fails("a"), run.ClassUnexplained},
 	} {
-		got, err := diagnose(c.first, func(folder string, _ []outside.FaultSpec) (evidence, error) {
+		got, err := diagnose(c.first, func(folder string, _ []faultspec.Spec) (evidence, error) {
 			return map[string]evidence{controlFolder: c.control, repeatFolder: c.repeat}[folder], nil
 		})
 		if err != nil || got.class != c.want {
@@ -96,7 +96,7 @@ func TestDiagnoseHold(t *testing.T) {
 		}
 	}
 	long := fails("a")
-	long.delay = outside.DefaultHold
+	long.delay = faultspec.DefaultHold
 	raced := long
 	raced.raced = true
 	for _, c := range []struct {
@@ -109,7 +109,7 @@ func TestDiagnoseHold(t *testing.T) {
 		{"the brief run misses the hold", long, evidence{}, run.ClassFinding},
 		{"a known race needs a long hold", raced, passes, run.ClassFinding},
 	} {
-		got, err := diagnose(c.first, func(folder string, faults []outside.FaultSpec) (evidence, error) {
+		got, err := diagnose(c.first, func(folder string, faults []faultspec.Spec) (evidence, error) {
 			if (folder == briefFolder) != (faults[0].Hold.Limit == briefHold) {
 				t.Errorf("%s: the run %q has the faults %v", c.name, folder, faults)
 			}
@@ -121,7 +121,7 @@ func TestDiagnoseHold(t *testing.T) {
 	}
 	hangs := evidence{faults: hold, timedOut: true, busy: true}
 	for _, control := range []evidence{hangs, passes} {
-		got, err := hangsFromDelay(hangs, func(string, []outside.FaultSpec) (evidence, error) { return control, nil })
+		got, err := hangsFromDelay(hangs, func(string, []faultspec.Spec) (evidence, error) { return control, nil })
 		if err != nil || got != control.timedOut {
 			t.Errorf("with the control run %+v: got %v, %v", control, got, err)
 		}
@@ -129,9 +129,9 @@ func TestDiagnoseHold(t *testing.T) {
 }
 
 func TestDiagnoseLateRequest(t *testing.T) {
-	hold, start := []outside.FaultSpec{{Action: outside.Hold}}, []race.Place{{Statement: "SELECT"}}
+	hold, start := []faultspec.Spec{{Action: faultspec.Hold}}, []race.Place{{Statement: "SELECT"}}
 	fails := func(tests ...string) evidence {
-		return evidence{faults: hold, failed: true, busy: true, tests: tests, starts: start, delay: outside.DefaultHold}
+		return evidence{faults: hold, failed: true, busy: true, tests: tests, starts: start, delay: faultspec.DefaultHold}
 	}
 	passes, interrupts, raced := evidence{faults: hold}, fails("a"), fails("a")
 	interrupts.starts = nil
@@ -148,7 +148,7 @@ func TestDiagnoseLateRequest(t *testing.T) {
 		{"the late run interrupts requests too", interrupts, passes, run.ClassUnexplained},
 		{"the late run has a race", raced, passes, run.ClassUnexplained},
 	} {
-		got, err := diagnose(fails("a"), func(folder string, faults []outside.FaultSpec) (evidence, error) {
+		got, err := diagnose(fails("a"), func(folder string, faults []faultspec.Spec) (evidence, error) {
 			if folder == briefFolder && c.want == run.ClassDelay && faults[0].Hold.Limit != instantHold {
 				t.Errorf("%s: the brief run has the faults %v", c.name, faults)
 			}

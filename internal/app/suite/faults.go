@@ -8,7 +8,7 @@ import (
 
 	"simulacrum/internal/app/inject"
 	"simulacrum/nemesis"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 )
 
 // FaultKinds are the kinds of random faults.
@@ -35,7 +35,7 @@ func (p *planner) replaySeed() uint64 { return uint64(len(p.counts.Holds())) + 1
 func (p *planner) commitSeeds() uint64 { return 2 * uint64(p.counts.Commits) }
 
 // faults returns the faults of a seed other than replaySeed.
-func (p *planner) faults(seed uint64) []outside.FaultSpec {
+func (p *planner) faults(seed uint64) []faultspec.Spec {
 	switch {
 	case p.EachRace && seed < p.replaySeed():
 		return p.counts.Holds()[seed-1:][:1]
@@ -44,16 +44,16 @@ func (p *planner) faults(seed uint64) []outside.FaultSpec {
 	case p.EachCommit && seed > p.commitSeeds():
 		return p.counts.StatementCuts()[seed-p.commitSeeds()-1:][:1]
 	case p.EachCommit:
-		point := outside.AfterCommit
+		point := faultspec.AfterCommit
 		if seed%2 == 0 {
-			point = outside.BeforeCommit
+			point = faultspec.BeforeCommit
 		}
-		return []outside.FaultSpec{{Action: outside.Cut, Point: point, N: int64((seed + 1) / 2), Filter: p.Filter}}
+		return []faultspec.Spec{{Action: faultspec.Cut, Point: point, N: int64((seed + 1) / 2), Filter: p.Filter}}
 	case p.Fixed != nil:
 		all := slices.Clone(p.Fixed)
 		for i := range all {
-			if f := &all[i].Filter; all[i].Point != outside.Immediately || isHold(all[i]) {
-				*f = outside.Filter{WithoutDDL: f.WithoutDDL || p.Filter.WithoutDDL, Match: cmp.Or(f.Match, p.Filter.Match), Except: cmp.Or(f.Except, p.Filter.Except)}
+			if f := &all[i].Filter; all[i].Point != faultspec.Immediately || isHold(all[i]) {
+				*f = faultspec.Filter{WithoutDDL: f.WithoutDDL || p.Filter.WithoutDDL, Match: cmp.Or(f.Match, p.Filter.Match), Except: cmp.Or(f.Except, p.Filter.Except)}
 			}
 		}
 		return all
@@ -79,12 +79,12 @@ func (p *planner) usableKinds() []string {
 	})
 }
 
-func (p *planner) draw(rng *rand.Rand) []outside.FaultSpec {
-	var all []outside.FaultSpec
+func (p *planner) draw(rng *rand.Rand) []faultspec.Spec {
+	var all []faultspec.Spec
 	kinds := p.usableKinds()
 	for n := 1 + rng.IntN(maxRandomFaults); len(all) < n && len(kinds) > 0; {
 		f := p.drawFault(rng, kinds[rng.IntN(len(kinds))])
-		if f.Action == outside.ClusterFault { // a second one could take away the quorum
+		if f.Action == faultspec.ClusterFault { // a second one could take away the quorum
 			kinds = slices.DeleteFunc(kinds, IsClusterKind)
 		}
 		all = append(all, f)
@@ -92,36 +92,36 @@ func (p *planner) draw(rng *rand.Rand) []outside.FaultSpec {
 	return all
 }
 
-func (p *planner) drawFault(rng *rand.Rand, kind string) outside.FaultSpec {
-	f := outside.FaultSpec{Filter: p.Filter}
-	points := []outside.Point{outside.AtStatement, outside.BeforeCommit, outside.AfterCommit}
+func (p *planner) drawFault(rng *rand.Rand, kind string) faultspec.Spec {
+	f := faultspec.Spec{Filter: p.Filter}
+	points := []faultspec.Point{faultspec.AtStatement, faultspec.BeforeCommit, faultspec.AfterCommit}
 	node, seconds := rng.IntN(max(len(p.nodes), 1)), 1+rng.IntN(10)
 	switch kind {
 	case "cut":
-		f.Action, points = outside.Cut, append(points, outside.BeforeResponse)
+		f.Action, points = faultspec.Cut, append(points, faultspec.BeforeResponse)
 	case "40001":
-		f.Action, points = outside.SerializationFailure, points[:2]
+		f.Action, points = faultspec.SerializationFailure, points[:2]
 	case "40003":
-		f.Action, points = outside.AmbiguousCommit, points[1:]
+		f.Action, points = faultspec.AmbiguousCommit, points[1:]
 	case "idle":
-		f.Action = outside.DropIdle
+		f.Action = faultspec.DropIdle
 	case "crash":
 		f.Plan = fmt.Sprintf("crash %s for %ds", p.nodes[node], seconds)
 	case "partition":
 		f.Plan = fmt.Sprintf("partition isolate %s for %ds", p.nodes[node], seconds)
 	}
-	points = slices.DeleteFunc(points, func(point outside.Point) bool { return p.count(point) == 0 })
+	points = slices.DeleteFunc(points, func(point faultspec.Point) bool { return p.count(point) == 0 })
 	f.Point = points[rng.IntN(len(points))]
 	f.N = 1 + rng.Int64N(p.count(f.Point))
 	return f
 }
 
 // count returns how often the suite reached a point without faults.
-func (p *planner) count(point outside.Point) int64 {
+func (p *planner) count(point faultspec.Point) int64 {
 	switch point {
-	case outside.AtStatement:
+	case faultspec.AtStatement:
 		return p.counts.Statements
-	case outside.BeforeResponse:
+	case faultspec.BeforeResponse:
 		return p.counts.Responses
 	}
 	return p.counts.Commits

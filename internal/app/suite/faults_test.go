@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/scenarios"
-	"simulacrum/scenarios/outside"
 )
 
 // Every drawn fault parses, fits the cluster, and lies within what the suite does.
@@ -15,12 +15,12 @@ func TestDrawnFaultsAreValid(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := planner{Config: &Config{}, counts: scenarios.Counts{Statements: 5, Commits: 2, Responses: 6}, nodes: []string{"n1", "n2"}}
-	seen, cuts := map[string]bool{}, map[outside.Point]bool{}
+	seen, cuts := map[string]bool{}, map[faultspec.Point]bool{}
 	for seed := range uint64(200) {
 		clusterFaults := 0
 		for _, f := range p.faults(seed) {
-			parsed, err := outside.ParseFault(f.String())
-			if err == nil && f.Action == outside.ClusterFault {
+			parsed, err := faultspec.Parse(f.String())
+			if err == nil && f.Action == faultspec.ClusterFault {
 				clusterFaults++
 				err = CheckClusterFault(f.Plan, s.Spec().Places())
 			}
@@ -29,7 +29,7 @@ func TestDrawnFaultsAreValid(t *testing.T) {
 			}
 			verb, _, _ := strings.Cut(f.Plan, " ")
 			seen[string(f.Action)+verb] = true
-			if f.Action == outside.Cut {
+			if f.Action == faultspec.Cut {
 				cuts[f.Point] = true
 			}
 		}

@@ -12,7 +12,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/racesearch"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 )
 
 // checkTest is the name of the verdict on a Go test. Unlike a failed command, a failed test is always a
@@ -23,7 +23,7 @@ const checkTest = "test"
 type TestRun struct {
 	Name    string // of the subtest
 	Cluster ClusterConfig
-	Faults  []outside.FaultSpec // for the log
+	Faults  []faultspec.Spec // for the log
 	// Required is set if the search cannot continue without this run, so that -run must not exclude it.
 	Required bool
 	// Arm must be called before the test connects. It returns the URL that replaces that of the cluster.

@@ -10,7 +10,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/internal/app/race"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/simtest/run"
 )
 
@@ -50,7 +50,7 @@ func (r *suiteRunner) searchPlace(seed uint64) (*session, error) {
 		}
 		first.Caveats = append(first.Caveats, s.Caveats...)
 		if !s.carriedOut(variant) {
-			first.Caveats = append(first.Caveats, "left untried, since the suite did not reach it: "+outside.FaultSpec{Action: outside.Hold, Hold: variant}.String())
+			first.Caveats = append(first.Caveats, "left untried, since the suite did not reach it: "+faultspec.Spec{Action: faultspec.Hold, Hold: variant}.String())
 		}
 		first.onlyDelayed = first.onlyDelayed && s.onlyDelayed
 		first.Injections = append(first.Injections, s.Injections...)
@@ -60,8 +60,8 @@ func (r *suiteRunner) searchPlace(seed uint64) (*session, error) {
 
 func isUnknown(v checker.Verdict) bool { return v.Valid == checker.Unknown }
 
-func (r *suiteRunner) runHold(seed uint64, hold outside.FaultSpec) (*session, error) {
-	s, err := r.runSuite(seed, []outside.FaultSpec{hold})
+func (r *suiteRunner) runHold(seed uint64, hold faultspec.Spec) (*session, error) {
+	s, err := r.runSuite(seed, []faultspec.Spec{hold})
 	if err != nil {
 		return nil, err
 	}
@@ -72,13 +72,13 @@ func (r *suiteRunner) runHold(seed uint64, hold outside.FaultSpec) (*session, er
 func (s *session) failed() bool { return s.triage != nil && s.triage.Class != run.ClassDelay }
 
 // carriedOut reports whether a connection was held at the last place of a hold.
-func (s *session) carriedOut(hold outside.HoldSpec) bool {
+func (s *session) carriedOut(hold faultspec.HoldSpec) bool {
 	last := race.Place(cmp.Or(hold.Then, hold.Place()))
 	return slices.ContainsFunc(s.Races.Places(), func(p *race.PlaceResult) bool { return p.Place == last && p.Holds > 0 })
 }
 
 // variants returns the holds to try after one that has found no race, and adds a caveat on the others.
-func (r *suiteRunner) variants(s *session, hold outside.HoldSpec) (all []outside.HoldSpec) {
+func (r *suiteRunner) variants(s *session, hold faultspec.HoldSpec) (all []faultspec.HoldSpec) {
 	places := s.Races.Places()
 	if len(places) == 0 || !places[0].Busy {
 		return nil
@@ -86,7 +86,7 @@ func (r *suiteRunner) variants(s *session, hold outside.HoldSpec) (all []outside
 	place := places[0]
 	if s.triage != nil { // a failure from the delay may hide one from a race
 		hold.Limit = max(place.Longest/shorterBy, time.Millisecond).Round(time.Millisecond)
-		return []outside.HoldSpec{hold}
+		return []faultspec.HoldSpec{hold}
 	}
 	// The first commit has ended the hold, but the race may need a later one.
 	if place.Overtaken > 0 {
@@ -106,7 +106,7 @@ func (r *suiteRunner) variants(s *session, hold outside.HoldSpec) (all []outside
 	}
 	seconds := place.Seconds()
 	for _, second := range seconds[:min(len(seconds), r.Pairs)] {
-		hold.Then = outside.HoldPlace(second)
+		hold.Then = faultspec.HoldPlace(second)
 		all = append(all, hold)
 	}
 	if left := len(seconds) - r.Pairs; left > 0 {
@@ -211,7 +211,7 @@ func failsIfLate(e, control evidence, rerun rerunFunc) (bool, error) {
 	explained := slices.Clone(control.tests)
 	for i, start := range e.starts[:min(len(e.starts), maxStarts)] {
 		faults := delayOnly(e)
-		faults[0].Hold = outside.HoldSpec{Statement: start.Statement, Limit: faults[0].Hold.Limit, Exactly: true}
+		faults[0].Hold = faultspec.HoldSpec{Statement: start.Statement, Limit: faults[0].Hold.Limit, Exactly: true}
 		late, err := rerun(fmt.Sprint(lateFolder, i+1), faults)
 		if err != nil {
 			return false, err
@@ -240,11 +240,11 @@ func failsLike(e, control evidence) bool {
 }
 
 // delayOnly returns the faults that delay a connection as long as in a run, but let no request overtake.
-func delayOnly(e evidence) []outside.FaultSpec {
+func delayOnly(e evidence) []faultspec.Spec {
 	alone := e.faults[len(e.faults)-1] // a hold replaces the earlier ones
-	alone.Hold.Alone, alone.Hold.Exactly, alone.Hold.Then = true, false, outside.HoldPlace{}
-	alone.Hold.Limit = min(e.delay.Truncate(time.Millisecond)+time.Millisecond, outside.MaxHold)
-	return []outside.FaultSpec{alone}
+	alone.Hold.Alone, alone.Hold.Exactly, alone.Hold.Then = true, false, faultspec.HoldPlace{}
+	alone.Hold.Limit = min(e.delay.Truncate(time.Millisecond)+time.Millisecond, faultspec.MaxHold)
+	return []faultspec.Spec{alone}
 }
 
 // hangsFromDelay reports whether a command that exceeded -timeout under holds also does so if no
@@ -260,6 +260,6 @@ func hangsFromDelay(e evidence, rerun rerunFunc) (bool, error) {
 	return control.timedOut, err
 }
 
-func onlyHolds(faults []outside.FaultSpec) bool {
-	return len(faults) > 0 && !slices.ContainsFunc(faults, func(f outside.FaultSpec) bool { return !isHold(f) })
+func onlyHolds(faults []faultspec.Spec) bool {
+	return len(faults) > 0 && !slices.ContainsFunc(faults, func(f faultspec.Spec) bool { return !isHold(f) })
 }

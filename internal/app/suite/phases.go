@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"simulacrum/checker"
-	"simulacrum/scenarios/outside"
+	"simulacrum/internal/app/outside"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/sweep"

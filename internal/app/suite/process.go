@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"simulacrum/internal/app/upstream"
-	"simulacrum/internal/process"
+	"simulacrum/internal/host/process"
 	"simulacrum/simtest/cli/output"
 )
 

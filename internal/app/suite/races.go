@@ -8,11 +8,12 @@ import (
 	"strings"
 
 	"simulacrum/checker"
-	"simulacrum/scenarios/outside"
+	"simulacrum/internal/app/outside"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/simtest/run"
 )
 
-func isHold(f outside.FaultSpec) bool { return f.Action == outside.Hold }
+func isHold(f faultspec.Spec) bool { return f.Action == faultspec.Hold }
 
 // accepts reports whether Config.Accept matches the name of a race or of a duplicate commit.
 func (c *Config) accepts(name string) bool {
@@ -27,7 +28,7 @@ func (r *suiteRunner) acceptHint(name string) string {
 	return "use -accept " + run.Quote(regexp.QuoteMeta(name))
 }
 
-func (r *suiteRunner) runSuite(seed uint64, faults []outside.FaultSpec) (*session, error) {
+func (r *suiteRunner) runSuite(seed uint64, faults []faultspec.Spec) (*session, error) {
 	return r.newTrial(seed, faults).run(r.ctx)
 }
 

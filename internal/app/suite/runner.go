@@ -13,11 +13,12 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/internal/app/inject"
+	"simulacrum/internal/app/outside"
 	"simulacrum/internal/app/racesearch"
 	"simulacrum/internal/app/upstream"
-	"simulacrum/internal/buildinfo"
-	"simulacrum/internal/process"
-	"simulacrum/scenarios/outside"
+	"simulacrum/internal/host/buildinfo"
+	"simulacrum/internal/host/process"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/sweep"
@@ -84,7 +85,7 @@ func (r *suiteRunner) newSetupTrial() *trial {
 }
 
 // newTrial returns a trial of the suite in the current phase.
-func (r *suiteRunner) newTrial(seed uint64, faults []outside.FaultSpec) *trial {
+func (r *suiteRunner) newTrial(seed uint64, faults []faultspec.Spec) *trial {
 	t := trial{
 		config: r.Config, command: r.Argv, seed: seed, faults: faults, filter: r.Filter, timeout: r.Timeout,
 		check: r.CheckCommand, failedTest: r.FailedTest, known: r.known, server: r.server, template: r.template, gate: &r.gate,
@@ -209,7 +210,7 @@ func (r *suiteRunner) requireFaults(s *session, res *run.Result) {
 		res.Goals = append(res.Goals, run.EventCount{Check: checkInjected, Kind: "the fault `" + name + "`", Count: min(effects, 1), Always: true})
 	}
 	for _, in := range s.Injections {
-		if in.Fault.Action == outside.ClusterFault {
+		if in.Fault.Action == faultspec.ClusterFault {
 			add(in.Name(), int64(in.At)) // its effects are among those of the nemesis, below
 		} else {
 			add(in.Name(), in.Effects)
@@ -227,7 +228,7 @@ func (r *suiteRunner) runByName(seed uint64) (*session, error) {
 	if r.Fixed != nil {
 		return r.runSuite(seed, numbered)
 	}
-	var named []outside.FaultSpec
+	var named []faultspec.Spec
 	for _, f := range numbered {
 		named = append(named, r.counts.Named(f))
 	}
@@ -259,15 +260,15 @@ func (r *suiteRunner) replaceHint() string {
 
 // faultFlags returns -fault flags, without the filter that the other flags imply. It adds -ddl if a
 // fault is at a commit with incidental DDL.
-func (r *suiteRunner) faultFlags(faults []outside.FaultSpec) string {
+func (r *suiteRunner) faultFlags(faults []faultspec.Spec) string {
 	var flags []string
-	needsDDL := func(f outside.FaultSpec) bool { return f.Of != "" && !f.Filter.WithoutDDL }
+	needsDDL := func(f faultspec.Spec) bool { return f.Of != "" && !f.Filter.WithoutDDL }
 	if r.Filter.WithoutDDL && slices.ContainsFunc(faults, needsDDL) {
 		flags = append(flags, "-ddl")
 	}
 	for _, f := range faults {
-		if (outside.FaultSpec{Filter: f.Filter}).String() == (outside.FaultSpec{Filter: r.Filter}).String() {
-			f.Filter = outside.Filter{}
+		if (faultspec.Spec{Filter: f.Filter}).String() == (faultspec.Spec{Filter: r.Filter}).String() {
+			f.Filter = faultspec.Filter{}
 		}
 		flags = append(flags, "-fault "+run.Quote(f.String()))
 	}

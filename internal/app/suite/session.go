@@ -18,8 +18,8 @@ import (
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/interleave"
 	"simulacrum/internal/app/upstream"
-	"simulacrum/internal/process"
-	"simulacrum/scenarios/outside"
+	"simulacrum/internal/host/process"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 )
@@ -55,8 +55,8 @@ type trial struct {
 	name    string   // of its subtest
 	command []string
 	seed    uint64 // for SIMULATE_SEED
-	faults  []outside.FaultSpec
-	filter  outside.Filter // of the statements and commits that are counted
+	faults  []faultspec.Spec
+	filter  faultspec.Filter // of the statements and commits that are counted
 	timeout time.Duration
 
 	check      string         // a shell command, or ""
@@ -240,7 +240,7 @@ func (s *session) judgeCommand() checker.Verdict {
 	}
 	if all := s.injected(); len(all) > 0 {
 		last := all[len(all)-1].Named()
-		last.Filter = outside.Filter{}
+		last.Filter = faultspec.Filter{}
 		v.Summary = output.Cut(v.Summary + "; last fault: " + last.String())
 	}
 	v.Details = []string{s.timelines() + s.Races.Suspects(s.Verdicts) + describeOutput("the command", filepath.Join(s.dir, outputFile))}
@@ -293,13 +293,13 @@ func (s *session) injected() []*inject.Injection {
 }
 
 // startsAtOnce reports whether a fault goes directly to the nemesis, and so has no injection.
-func startsAtOnce(f outside.FaultSpec) bool {
-	return f.Action == outside.ClusterFault && f.Point == outside.Immediately
+func startsAtOnce(f faultspec.Spec) bool {
+	return f.Action == faultspec.ClusterFault && f.Point == faultspec.Immediately
 }
 
 // injectedFaults returns the faults that were reached, in a form that another run can repeat.
-func (s *session) injectedFaults() []outside.FaultSpec {
-	faults := slices.DeleteFunc(slices.Clone(s.trial.faults), func(f outside.FaultSpec) bool { return !startsAtOnce(f) })
+func (s *session) injectedFaults() []faultspec.Spec {
+	faults := slices.DeleteFunc(slices.Clone(s.trial.faults), func(f faultspec.Spec) bool { return !startsAtOnce(f) })
 	for _, in := range s.injected() {
 		faults = append(faults, in.Named())
 	}

@@ -13,24 +13,24 @@ import (
 	"simulacrum/internal/app/race"
 	"simulacrum/internal/app/racesearch"
 	"simulacrum/internal/app/txnlog"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 )
 
 // evidence is what a run shows about the cause of a failed command.
 type evidence struct {
-	faults    []outside.FaultSpec // those that were injected, by name
-	failed    bool                // the command failed
-	violated  bool                // another check failed, or the command hung
-	timedOut  bool                // the command hung, and no other check failed
-	disrupted bool                // a client received an error or lost its connection
-	retried   bool                // the program repeated everything that was interrupted
-	abandoned bool                // the program did not repeat something that was interrupted
-	shortened bool                // the suite ran fewer statements or commits than without faults
-	quoted    bool                // the output quotes an injected serialization failure
-	swallowed string              // see inject.Counts.Swallowed
-	reaction  txnlog.Reaction     // to the last fault that hid the outcome of a commit
+	faults    []faultspec.Spec // those that were injected, by name
+	failed    bool             // the command failed
+	violated  bool             // another check failed, or the command hung
+	timedOut  bool             // the command hung, and no other check failed
+	disrupted bool             // a client received an error or lost its connection
+	retried   bool             // the program repeated everything that was interrupted
+	abandoned bool             // the program did not repeat something that was interrupted
+	shortened bool             // the suite ran fewer statements or commits than without faults
+	quoted    bool             // the output quotes an injected serialization failure
+	swallowed string           // see inject.Counts.Swallowed
+	reaction  txnlog.Reaction  // to the last fault that hid the outcome of a commit
 
 	tests []string      // that failed, as far as the output names them
 	delay time.Duration // the longest hold
@@ -48,7 +48,7 @@ type evidence struct {
 const controlFolder, repeatFolder, briefFolder, lateFolder = "control", "repeat", "brief", "late"
 
 // rerunFunc runs the suite with the given faults.
-type rerunFunc func(folder string, faults []outside.FaultSpec) (evidence, error)
+type rerunFunc func(folder string, faults []faultspec.Spec) (evidence, error)
 
 // diagnosis is the class of a failed command, and the reason for it.
 type diagnosis struct {
@@ -94,7 +94,7 @@ func diagnose(e evidence, rerun rerunFunc) (diagnosis, error) {
 			return diagnosis{run.ClassUnexplained, "the command failed, and a second run did not reach the same faults"}, nil
 		case slices.ContainsFunc(e.faults[i+1:], isAmbiguous):
 			return confirm("the command passes if the interrupted commits have the opposite outcomes")
-		case e.faults[i].Point == outside.AfterCommit:
+		case e.faults[i].Point == faultspec.AfterCommit:
 			return confirm("the command fails only if the interrupted commit took effect")
 		case e.retried || lookup == txnlog.NoLookup:
 			return confirm("the command fails only if the interrupted commit was rolled back")
@@ -107,7 +107,7 @@ func diagnose(e evidence, rerun rerunFunc) (diagnosis, error) {
 	switch {
 	case e.retried:
 		return confirm("the program retried, and the command still fails")
-	case !e.quoted && !slices.ContainsFunc(e.faults, func(f outside.FaultSpec) bool { return f.Action != outside.SerializationFailure }):
+	case !e.quoted && !slices.ContainsFunc(e.faults, func(f faultspec.Spec) bool { return f.Action != faultspec.SerializationFailure }):
 		return diagnosis{run.ClassUnexplained, "the program neither retried nor printed the error"}, nil
 	case !e.abandoned && !e.shortened:
 		return diagnosis{run.ClassUnexplained, "the command failed, but ran no fewer statements than without faults"}, nil
@@ -118,23 +118,23 @@ func diagnose(e evidence, rerun rerunFunc) (diagnosis, error) {
 }
 
 // isAmbiguous reports whether a fault hides the outcome of a commit from the client.
-func isAmbiguous(f outside.FaultSpec) bool {
-	return f.Point.AtCommit() && (f.Action == outside.Cut || f.Action == outside.AmbiguousCommit)
+func isAmbiguous(f faultspec.Spec) bool {
+	return f.Point.AtCommit() && (f.Action == faultspec.Cut || f.Action == faultspec.AmbiguousCommit)
 }
 
 // hitsRequest reports whether a fault interrupts a known request. The others may interrupt any, or none.
-func hitsRequest(f outside.FaultSpec) bool {
-	return f.Action == outside.Cut || f.Action == outside.AmbiguousCommit || f.Action == outside.SerializationFailure
+func hitsRequest(f faultspec.Spec) bool {
+	return f.Action == faultspec.Cut || f.Action == faultspec.AmbiguousCommit || f.Action == faultspec.SerializationFailure
 }
 
 // oppositeOutcomes moves each ambiguous fault to the other side of its commit.
-func oppositeOutcomes(faults []outside.FaultSpec) []outside.FaultSpec {
+func oppositeOutcomes(faults []faultspec.Spec) []faultspec.Spec {
 	faults = slices.Clone(faults)
 	for i, f := range faults {
-		if isAmbiguous(f) && f.Point == outside.AfterCommit {
-			faults[i].Point = outside.BeforeCommit
+		if isAmbiguous(f) && f.Point == faultspec.AfterCommit {
+			faults[i].Point = faultspec.BeforeCommit
 		} else if isAmbiguous(f) {
-			faults[i].Point = outside.AfterCommit
+			faults[i].Point = faultspec.AfterCommit
 		}
 	}
 	return faults
@@ -216,7 +216,7 @@ func (r *suiteRunner) omissions(s *session, e evidence) (warnings []string) {
 
 // assignClass sets the class of a run that has not passed, and adjusts its verdicts to that class.
 func (r *suiteRunner) assignClass(s *session, e evidence) error {
-	rerun := func(folder string, faults []outside.FaultSpec) (evidence, error) { return r.rerun(s, folder, faults) }
+	rerun := func(folder string, faults []faultspec.Spec) (evidence, error) { return r.rerun(s, folder, faults) }
 	delayed, err := hangsFromDelay(e, rerun)
 	if delayed || err != nil {
 		// The run still fails, since the rest of the suite was not tested.
@@ -270,7 +270,7 @@ func (r *suiteRunner) assignClass(s *session, e evidence) error {
 
 // rerun runs the suite of a failed session again. With -each-commit, a control run is the run of a
 // neighboring seed, which may have finished already.
-func (r *suiteRunner) rerun(failed *session, folder string, faults []outside.FaultSpec) (evidence, error) {
+func (r *suiteRunner) rerun(failed *session, folder string, faults []faultspec.Spec) (evidence, error) {
 	if e, ok := r.observed.Load(fmt.Sprint(faults)); ok && folder == controlFolder {
 		return e.(evidence), nil
 	}
@@ -287,7 +287,7 @@ func (r *suiteRunner) rerun(failed *session, folder string, faults []outside.Fau
 }
 
 // findingGroup describes a violation without what varies between runs.
-func findingGroup(v *checker.Verdict, faults []outside.FaultSpec) string {
+func findingGroup(v *checker.Verdict, faults []faultspec.Spec) string {
 	switch v.Check {
 	case checkDuplicates, racesearch.Check:
 		return v.Summary
@@ -309,12 +309,12 @@ func invariantGroup(query string) string {
 }
 
 // lastPlace returns a suffix that names the statements at which the last fault was injected.
-func lastPlace(faults []outside.FaultSpec) string {
+func lastPlace(faults []faultspec.Spec) string {
 	if len(faults) == 0 {
 		return ""
 	}
 	f := faults[len(faults)-1]
-	if f.Filter = (outside.Filter{}); f.Of == "" {
+	if f.Filter = (faultspec.Filter{}); f.Of == "" {
 		return ": " + f.String()
 	}
 	return ": " + f.Of

@@ -12,14 +12,14 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"simulacrum/checker"
-	"simulacrum/checker/report"
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/interleave"
 	"simulacrum/internal/app/monitor"
 	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/app/racesearch"
 	"simulacrum/internal/app/upstream"
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )

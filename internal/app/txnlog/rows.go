@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/internal/app/rowtext"
+	"simulacrum/db/sql/rowtext"
 )
 
 // Table is a table that a commit has written.

@@ -3,7 +3,7 @@
 package upstream
 
 import (
-	"simulacrum/internal/postgres"
+	"simulacrum/internal/app/postgres"
 )
 
 // launchLocal starts a temporary server.

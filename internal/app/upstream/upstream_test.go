@@ -13,8 +13,8 @@ import (
 
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/internal/app/pgproxy"
+	"simulacrum/internal/app/postgres"
 	"simulacrum/internal/app/sqlscan"
-	"simulacrum/internal/postgres"
 )
 
 func TestOnlyLeftoversOfDeadCommandsAreDropped(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // TestClients claims that each program of List runs to its end through the loss of a region, if its nodes survive, and otherwise after it was

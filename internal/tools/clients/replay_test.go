@@ -20,9 +20,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
-	"simulacrum/internal/source"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/source"
 	"simulacrum/simtest/live"
 )
 

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/process"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/process"
 	"simulacrum/scenarios"
 	"simulacrum/simtest/live"
 )

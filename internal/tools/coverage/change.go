@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/internal/status"
+	"simulacrum/internal/host/status"
 	"simulacrum/internal/tools/coverage/decision"
 	"simulacrum/internal/tools/coverage/table"
 	"simulacrum/internal/tools/patch"

@@ -21,7 +21,7 @@ const fileTarget = 85
 
 // realNodeCode has the prefixes of "FILE:FUNCTION:" for the code that the figures leave out.
 var realNodeCode = []string{"db/server/health.go", "db/server/versions.go:Server.VersionsOf:",
-	"db/sql/scalar/pacer.go:detach:", "db/sql/scalar/pacer.go:remoteSession."}
+	"db/sql/internal/scalar/pacer.go:detach:", "db/sql/internal/scalar/pacer.go:remoteSession."}
 
 // onlyOnRealNodes reports whether no simulated node can run a function.
 func onlyOnRealNodes(f *table.Function) bool {

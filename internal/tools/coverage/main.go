@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/internal/status"
+	"simulacrum/internal/host/status"
 	"simulacrum/internal/tools/coverage/table"
 	"simulacrum/internal/tools/patch"
 	"simulacrum/simtest/cli/flags"

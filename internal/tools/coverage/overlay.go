@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"simulacrum/internal/source"
-	"simulacrum/internal/status"
+	"simulacrum/internal/host/source"
+	"simulacrum/internal/host/status"
 	"simulacrum/internal/tools/coverage/decision"
 	"simulacrum/internal/tools/coverage/table"
 	"simulacrum/internal/tools/patch"

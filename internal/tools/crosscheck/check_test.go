@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // A name that only Linux has is reported for Windows, in the code and in both kinds of tests.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/modpath"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/base/modpath"
+	"simulacrum/internal/host/soak"
 )
 
 func TestIsFused(t *testing.T) {

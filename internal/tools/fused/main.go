@@ -7,7 +7,7 @@
 // On arm64, x*y + z is one instruction that rounds once. On amd64 the product is rounded too, so
 // the last bit can differ, and a seed then gives another run. A conversion prevents the fusion:
 // float64(x*y) + z. The compiler also fuses across statements and inlined calls, which is why this
-// tool reads instructions. The analyzer floats of internal/determinism sees only the direct form.
+// tool reads instructions. The analyzer floats of internal/host/determinism sees only the direct form.
 //
 // It exits with code 1 if it lists a line.
 package main
@@ -23,9 +23,9 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/determinism"
-	"simulacrum/internal/modpath"
-	"simulacrum/internal/source"
+	"simulacrum/internal/base/modpath"
+	"simulacrum/internal/host/determinism"
+	"simulacrum/internal/host/source"
 )
 
 func main() {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // runScript runs bash commands in dir, without the settings of the CI run that may have started the test.

@@ -9,8 +9,8 @@ import (
 	"sort"
 	"strings"
 
-	"simulacrum/internal/modpath"
-	"simulacrum/internal/source"
+	"simulacrum/internal/base/modpath"
+	"simulacrum/internal/host/source"
 	"simulacrum/sim/env"
 )
 

@@ -1,6 +1,6 @@
 // Package house tests the code base itself: which packages may import which, that simulated code
 // is deterministic, that every package has a comment, that probes and knobs in use are declared,
-// that files and functions stay small, that no package becomes public by accident, and that the
+// that files and functions stay small, that no package is more visible than it needs to be, and that the
 // references in Markdown files are valid.
 //
 //	go test ./internal/tools/house

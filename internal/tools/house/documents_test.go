@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/source"
 )
 
 var (

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/source"
 )
 
 // ownExits maps the files that may call os.Exit with a code of their own to the reason.

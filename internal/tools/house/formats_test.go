@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/tools/go/types/typeutil"
 
-	"simulacrum/internal/soak"
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/source"
 	"simulacrum/internal/tools/formats"
 )
 
@@ -41,7 +41,7 @@ func TestFormats(t *testing.T) {
 	scan := formatScan{pins: map[string]string{}, enums: map[string]bool{}, constants: map[string]bool{}}
 	var packages []*source.Package
 	for _, p := range load(t).Packages {
-		if source.In(p.Rel(), "db") || p.Rel() == "internal/node" || p.Rel() == "internal/socket" {
+		if source.In(p.Rel(), "db") || p.Rel() == "internal/node" || p.Rel() == "internal/node/socket" {
 			packages = append(packages, p)
 		}
 	}

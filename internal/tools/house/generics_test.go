@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/modpath"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/base/modpath"
+	"simulacrum/internal/host/soak"
 )
 
 // The compiler generates the methods of a generic type in each package that can reach it through

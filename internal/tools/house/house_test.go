@@ -10,10 +10,10 @@ import (
 	"sync"
 	"testing"
 
-	"simulacrum/internal/determinism"
-	"simulacrum/internal/modpath"
-	"simulacrum/internal/soak"
-	"simulacrum/internal/source"
+	"simulacrum/internal/base/modpath"
+	"simulacrum/internal/host/determinism"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/source"
 )
 
 // whole is the module, loaded once for all tests.
@@ -105,7 +105,7 @@ func (d *debts) known(problem string) bool {
 // The house keeps its rules: imports, determinism, docs, declarations, sizes.
 func TestHouse(t *testing.T) {
 	soak.Slow(t)
-	set, d := load(t), readDebts(t)
+	set, d, picture := load(t), readDebts(t), readPicture(t)
 	report := func(t *testing.T, problems ...string) {
 		for _, p := range problems {
 			if d.known(p) {
@@ -122,7 +122,10 @@ func TestHouse(t *testing.T) {
 			}
 		})
 	}
-	each("imports", func(t *testing.T, p *source.Package) { report(t, importProblems(p.Rel(), p.Imports)...) })
+	each("imports", func(t *testing.T, p *source.Package) {
+		report(t, picture.importProblems(p.Rel(), p.Imports)...)
+		report(t, importProblems(p.Rel(), p.Imports)...)
+	})
 	each("determinism", func(t *testing.T, p *source.Package) {
 		if !determinism.InScope(p.Rel()) {
 			return
@@ -159,7 +162,7 @@ func TestHouse(t *testing.T) {
 
 // Each import rule detects what it forbids, and lets the allowed pass.
 func TestImportRules(t *testing.T) {
-	ours := modpath.Path + "/"
+	ours, picture := modpath.Path+"/", readPicture(t)
 	for _, c := range []struct {
 		from, imports string
 		allowed       bool
@@ -168,7 +171,7 @@ func TestImportRules(t *testing.T) {
 		{"sim/env", "github.com/cockroachdb/pebble/v2/vfs", true},
 		{"sim/env", "github.com/tidwall/btree", false},
 		{"sim/env", ours + "sim", false},
-		{"sim/env/realenv", "github.com/tidwall/btree", true},
+		{"internal/node/realenv", "github.com/tidwall/btree", true},
 		{"sim/network", ours + "sim", true},
 		{"sim/network", ours + "db/codec", false},
 		{"sim", ours + "nemesis", false},
@@ -205,9 +208,9 @@ func TestImportRules(t *testing.T) {
 		{"db/replica", ours + "db/liveness", true},
 		{"db/sql/fetch", ours + "db/kv", true},
 		{"db/sql/fetch", ours + "db/mvcc", false},
-		{"db/sql/memo", ours + "db/kv", false},
-		{"db/sql/memo", ours + "db/sql/catalog", true},
-		{"db/sql/catalog", ours + "db/sql/memo", false},
+		{"db/sql/internal/memo", ours + "db/kv", false},
+		{"db/sql/internal/memo", ours + "db/sql/catalog", true},
+		{"db/sql/catalog", ours + "db/sql/internal/memo", false},
 		{"db/sql/types", ours + "db/sql/sqlstate", true},
 		{"db/server", ours + "db/newroom", true},
 		{"db/store", ours + "db/newroom", false},
@@ -224,17 +227,19 @@ func TestImportRules(t *testing.T) {
 		{"scenarios", ours + "cluster", true},
 		{"scenarios", ours + "internal/tools/mutants", false},
 		{"cmd/simulate", ours + "scenarios", true},
-		{"cmd/simulate", ours + "cmd/simulate/sql", true},
-		{"simtest", ours + "cmd/simulate/run", false},
-		{"examples/register", ours + "cmd/simulate/run", false},
+		{"cmd/simulate", ours + "cmd/simulate/internal/sql", true},
+		{"simtest", ours + "cmd/simulate/internal/sql", false},
+		{"examples/register", ours + "cmd/simulate/internal/sql", false},
 		{"simtest/sweep", ours + "scenarios", false},
 		{"scenarios", ours + "simtest/run", true},
 		{"nemesis", ours + "simtest/world", false},
 		{"cluster", ours + "simtest/world", true},
 		{"cluster", ours + "simtest/run", false},
+		{"scenarios", ours + "internal/host/cputime", false},
 		{"cmd/simulate", "github.com/spf13/cobra", false},
 	} {
-		problems := importProblems(c.from, []string{c.imports})
+		imports := []string{c.imports}
+		problems := append(picture.importProblems(c.from, imports), importProblems(c.from, imports)...)
 		if c.allowed != (len(problems) == 0) {
 			t.Errorf("%s importing %s: %q", c.from, c.imports, problems)
 		}

@@ -2,10 +2,11 @@ package house
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/source"
 )
 
 // importRule forbids packages of one room to import something.
@@ -18,21 +19,21 @@ type importRule struct {
 	use    string // what to do instead
 }
 
-const hostHelpers = "it runs under simulation, and helpers outside package determinism's scope may read the host"
+const hostHelpers = "it runs under simulation, and these helpers may read the host"
 
-// importRules forbid imports that the order of folders in layers.go would allow. Packages of this
+// importRules forbid imports that the picture in ARCHITECTURE.md would allow. Packages of this
 // module are written with a leading "./", so that "./db" is never confused with a library.
 var importRules = []importRule{
 	{
-		room: "sim/env", except: []string{"sim/env/envtest", "sim/env/realenv"},
+		room: "sim/env", except: []string{"sim/env/envtest"},
 		only: []string{"github.com/cockroachdb/pebble/v2/vfs"}, ban: []string{"./", "*"},
 		why: "the seam is the leaf that both halves share",
 		use: "the standard library, or a room above the seam",
 	},
 	{
-		room: "", except: []string{"sim/guest"}, ban: []string{"github.com/tetratelabs/wazero"},
+		room: "", except: []string{"simtest/internal/guest"}, ban: []string{"github.com/tetratelabs/wazero"},
 		why: "one package knows how guests are run",
-		use: "sim/guest, or simtest/program above it",
+		use: "simtest/internal/guest, or simtest/program above it",
 	},
 	{
 		room: "db", only: []string{"./sim/env"},
@@ -81,7 +82,7 @@ var importRules = []importRule{
 		use: "kv.DB, which it is handed",
 	},
 	{
-		room: "db/sql", except: []string{"db/sql/fetch", "db/sql/exec", "db/sql/flow", "db/sql/lease", "db/sql/internal/gateways", "db/sql/internal/largeobject", "db/sql/advisory", "db/sql/notify", "db/sql/schema", "db/sql/virtual", "db/sql/jobs", "db/sql/admin", "db/sql/memdb", "db/sql/conn", "db/sql/pgwire", "db/sql/client"},
+		room: "db/sql", except: []string{"db/sql/fetch", "db/sql/exec", "db/sql/flow", "db/sql/lease", "db/sql/internal/gateways", "db/sql/internal/largeobject", "db/sql/internal/advisory", "db/sql/internal/notify", "db/sql/schema", "db/sql/virtual", "db/sql/jobs", "db/sql/internal/admin", "db/sql/memdb", "db/sql/conn", "db/sql/pgwire", "db/sql/client"},
 		ban: []string{"./db/kv", "./db/rpc"},
 		why: "the optimizer is a function of catalog, statistics and statement, tested without a cluster",
 		use: "catalog.Reader, which db/sql/conn implements",
@@ -92,45 +93,35 @@ var importRules = []importRule{
 		use: "arguments: placement.Store, Range and Liveness, which a queue of db/store fills in",
 	},
 	{
-		room: "nemesis", ban: []string{"./checker"},
-		why: "faults do not depend on how a run is judged",
-		use: "a Report, from which the harness derives its verdicts",
-	},
-	{
-		room: "workloads/internal/sqlgen/corpus", ban: []string{"./db", "./nemesis"},
+		room: "scenarios/internal/corpus", ban: []string{"./db", "./nemesis"},
 		only: []string{"./db/sql/parser", "./db/sql/tree", "./db/sql/builtins", "./db/sql/conn/testdata", "./db/sql/memdb/testdata", "./db/sql/search/testdata"},
 		why:  "the corpus needs only the database's syntax, signatures and examples",
 		use:  "a query in the episode's session",
 	},
 	{
-		room: "workloads/internal/sqlgen/differential", ban: []string{"./db", "./nemesis"},
+		room: "scenarios/internal/differential", ban: []string{"./db", "./nemesis"},
 		only: []string{"./db/sql/parser", "./db/sql/tree"},
 		why:  "an oracle may need the database's syntax, but must not share its evaluation",
 		use:  "a connection that the scenario supplies",
 	},
 	{
-		room: "workloads", except: []string{"workloads/internal/sqlgen/corpus", "workloads/internal/sqlgen/differential"}, ban: []string{"./db", "./nemesis"},
+		room: "workloads", ban: []string{"./nemesis"},
 		why: "a workload could run against anybody's system",
 		use: "the small client interface that the workload declares",
-	},
-	{
-		room: "simtest", ban: []string{"./db"},
-		why: "the harness is the same for every system under test",
-		use: "an interface of the harness, which scenarios implements for the database",
 	},
 	{
 		room: "cluster", ban: []string{"./simtest"}, only: []string{"./simtest/world"},
 		why: "a cluster needs machines, not runs",
 		use: "simtest/world",
 	},
-	{room: "cluster", ban: []string{"./internal"}, only: []string{"./internal/app/rowtext", "./internal/availability", "./internal/swarm"}, why: hostHelpers, use: "env.Env"},
-	{room: "scenarios", ban: []string{"./internal"}, only: []string{"./internal/app", "./internal/availability", "./internal/excuse", "./internal/swarm"}, why: hostHelpers, use: "env.Env"},
+	{room: "cluster", ban: []string{"./internal/host"}, why: hostHelpers, use: "env.Env"},
+	{room: "scenarios", except: []string{"scenarios/internal/differential"}, ban: []string{"./internal/host"}, why: hostHelpers, use: "env.Env"},
 }
 
 // layers orders the rooms of the database: each may import only rooms with a
 // smaller number. A room that is not named may be imported by db/server alone.
 var layers = map[string]int{
-	"db/codec": 0, "db/rules": 0, "db/admission": 0, "db/version": 0, "db/hlc": 1, "db/keys": 2, "db/internal": 2, "db/kv": 3, "db/rpc": 4, "db/storage": 5, "db/mvcc": 6,
+	"db/codec": 0, "db/rules": 0, "db/version": 0, "db/hlc": 1, "db/keys": 2, "db/internal": 2, "db/kv": 3, "db/rpc": 4, "db/storage": 5, "db/mvcc": 6,
 	"db/concurrency": 7, "db/placement": 8, "db/gossip": 9, "db/liveness": 10, "db/batcheval": 11, "db/replica": 12, "db/store": 13,
 	"db/kvclient": 14, "db/session": 15, "db/sql": 15, "db/server": 20,
 }
@@ -143,10 +134,13 @@ var schemaLayers = []string{
 
 // sqlLayers orders the packages of db/sql in the same way. What is not named may be imported by none of them.
 var sqlLayers = map[string]int{
-	"sqlstate": -1, "jsonpath": 0, "tsearch": 0, "types": 1, "tree": 2, "parser": 3, "scalar": 4, "builtins": 5, "catalog": 6, "copydata": 7, "plpgsql": 7, "row": 7, "stats": 8,
-	"plan": 9, "distribute": 10, "memo": 10, "norm": 11, "build": 12, "search": 13, "fetch": 14, "exec": 15, "flow": 16, "lease": 17, "internal": 17,
-	"advisory": 18, "notify": 19, "schema": 19, "virtual": 20, "txnstate": 21, "settings": 21, "portal": 21, "jobs": 21, "routine": 21, "admin": 22, "conn": 23, "pgwire": 24, "client": 25,
-	"internal/ltree": 0, "internal/trigram": 0, "internal/scram": 0, "internal/compact": 0,
+	"sqlstate": -1, "internal/jsonpath": 0, "internal/tsearch": 0, "internal/ltree": 0, "internal/trigram": 0, "internal/scram": 0,
+	"internal/compact": 0, "types": 1, "tree": 2, "parser": 3, "internal/scalar": 4, "builtins": 5, "catalog": 6,
+	"internal/copydata": 7, "internal/plpgsql": 7, "row": 7, "internal/stats": 8, "plan": 9, "internal/distribute": 10,
+	"internal/memo": 10, "internal/norm": 11, "internal/build": 12, "search": 13, "fetch": 14, "exec": 15, "flow": 16, "lease": 17,
+	"internal": 17, "internal/advisory": 18, "internal/notify": 19, "schema": 19, "virtual": 20, "internal/txnstate": 21,
+	"internal/settings": 21, "internal/portal": 21, "jobs": 21, "internal/routine": 21, "internal/admin": 22, "conn": 23,
+	"pgwire": 24, "client": 25,
 }
 
 // libraries are the modules outside the standard library that code other than
@@ -181,12 +175,11 @@ var libraries = []string{
 	"github.com/gomodule/redigo",    // sends the commands of Redis to guests
 	"github.com/tetratelabs/wazero", // runs guests
 	"golang.org/x/tools",
-	"golang.org/x/exp/apidiff", // compares the API with the releases
-	"golang.org/x/mod",         // validates the path for make rename
+	"golang.org/x/mod", // validates the path for make rename
 	"golang.org/x/sys",
 }
 
-// importProblems judges the imports of one package.
+// importProblems checks the imports of one package against importRules, the layers of db and the libraries.
 func importProblems(rel string, imports []string) []string {
 	var out []string
 	for _, imp := range imports {
@@ -199,17 +192,15 @@ func importProblems(rel string, imports []string) []string {
 				out = append(out, fmt.Sprintf("%s imports %s: %s; use %s", rel, name, r.why, r.use))
 			}
 		}
-		out = append(out, folderProblem(rel, name)...)
 		out = append(out, layerProblem(rel, name)...)
 		out = append(out, libraryProblem(rel, name)...)
 	}
 	return out
 }
 
-// binds reports whether the rule applies to a package. It does not if the order of folders puts the
-// package above the rule's folder, as it does simtest/live.
+// binds reports whether the rule applies to a package.
 func (r importRule) binds(rel string) bool {
-	if r.room != "" && placeOf(rel) != placeOf(r.room) {
+	if r.room != "" && folderOf(rel) != folderOf(r.room) {
 		return false
 	}
 	for _, e := range r.except {
@@ -304,12 +295,16 @@ func sqlLayerProblem(rel, name string) []string {
 	return []string{fmt.Sprintf("%s imports %s: packages of db/sql import those before them in sqlLayers of internal/tools/house/imports.go; use an interface declared where it is needed", rel, name)}
 }
 
-// sqlLayerName returns the key in sqlLayers for a path below db/sql: the path if it is listed, and otherwise its first folder.
-func sqlLayerName(path string) string {
-	if _, listed := sqlLayers[path]; !listed {
-		path, _, _ = strings.Cut(path, "/")
+// sqlLayerName returns the key in sqlLayers for a path below db/sql: the innermost listed folder that
+// contains it, or else its first folder.
+func sqlLayerName(rel string) string {
+	for strings.Contains(rel, "/") {
+		if _, listed := sqlLayers[rel]; listed {
+			break
+		}
+		rel = path.Dir(rel)
 	}
-	return path
+	return rel
 }
 
 func layerOrder() string {

@@ -3,82 +3,80 @@ package house
 import (
 	"fmt"
 	"path"
+	"regexp"
+	"slices"
 	"strings"
 
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/source"
 )
 
-// part is a set of folders that may import each other. The first one gives the part its name.
-type part []string
-
-// folderLayers orders the module, from the bottom up. A package may import its own part and the
-// layers below it. The parts of one layer are independent of each other. A package belongs to the
-// longest listed folder that contains it.
-//
-// Go lets only the packages below x import x/internal. A helper with importers in several top
-// folders therefore stays in the root's internal, and is listed here if it imports anything.
-var folderLayers = [][]part{
-	{{"internal"}},
-	{{"sim", "internal/socket"}, {"checker", "internal/guarantee", "internal/plant", "internal/proof"}},
-	{{"db"}, {"nemesis", "internal/availability"}, {"internal/excuse"}},
-	{{"simtest", "internal/app/faultspec"}, {"workloads", "internal/postgres"}, {"internal/app/rowtext"}},
-	{
-		{"cluster"},
-		{"internal/node"},
-		// These packages serve both the simulated database and a real PostgreSQL.
-		{"internal/app/alwaysjudge", "internal/app/inject", "internal/app/race", "internal/app/racesearch", "internal/app/sqlscan", "internal/app/txnlog", "scenarios/outside"},
-	},
-	{{"scenarios"}},
-	// These packages start the database for outside clients.
-	{{"internal/app", "simtest/live", "simtest/dbtest"}},
-	{{"cmd"}, {"examples"}, {"internal/tools"}},
+// folderOf returns the folder of the picture in ARCHITECTURE.md to which a package belongs, given its
+// path within the module. That is a top-level folder, or a folder of the root's internal.
+func folderOf(rel string) string {
+	parts := strings.Split(rel, "/")
+	// These two start the database, and so cannot be on the floor of simtest. The manual shows their paths.
+	startsDatabase := source.In(rel, "simtest/dbtest") || source.In(rel, "simtest/live")
+	if len(parts) > 1 && (parts[0] == "internal" || startsDatabase) {
+		return path.Join(parts[:2]...)
+	}
+	return parts[0]
 }
 
-// place is the position of a part in folderLayers.
-type place struct{ layer, part int }
+// folderGraph maps each folder of the picture to those that its arrows point to.
+type folderGraph map[string][]string
 
-// unlisted is the place of a package in a new top folder.
-var unlisted = place{-1, -1}
+var arrows = regexp.MustCompile(`(?m)^ +(\S+) --> (.+)$`)
 
-func (p place) name() string { return folderLayers[p.layer][p.part][0] }
-
-// placeOf returns the place of a package, given its path within the module.
-func placeOf(rel string) place {
-	// A package named testdata only embeds files, so it is at the bottom wherever the files are.
-	if path.Base(rel) == "testdata" {
-		return place{}
+// parsePicture reads the arrows of a Mermaid flowchart, such as "a --> b & c".
+func parsePicture(page string) folderGraph {
+	g := folderGraph{}
+	for _, m := range arrows.FindAllStringSubmatch(page, -1) {
+		g[m[1]] = append(g[m[1]], strings.Split(m[2], " & ")...)
 	}
-	found, longest := unlisted, 0
-	for i, layer := range folderLayers {
-		for j, folders := range layer {
-			for _, folder := range folders {
-				if source.In(rel, folder) && len(folder) > longest {
-					found, longest = place{i, j}, len(folder)
-				}
+	return g
+}
+
+// below returns the folders to which a path of arrows leads from a folder.
+func (g folderGraph) below(folder string) []string {
+	found := slices.Clone(g[folder])
+	for i := 0; i < len(found); i++ {
+		for _, next := range g[found[i]] {
+			if !slices.Contains(found, next) {
+				found = append(found, next)
 			}
 		}
 	}
 	return found
 }
 
-// folderProblem checks one import of the package rel against folderLayers.
-func folderProblem(rel, name string) []string {
-	const where = "folderLayers of internal/tools/house/layers.go"
-	imported, isOurs := strings.CutPrefix(name, "./")
-	if !isOurs {
-		return nil
+// importProblems reports the imports of the package rel that follow no path of arrows.
+func (g folderGraph) importProblems(rel string, imports []string) []string {
+	var problems []string
+	from := folderOf(rel)
+	allowed := append(g.below(from), from)
+	for _, imp := range imports {
+		imported := source.Rel(imp)
+		if to := folderOf(imported); imported != imp && !slices.Contains(allowed, to) {
+			problems = append(problems, fmt.Sprintf("%s imports %s: no arrows lead from %s to %s in the picture of ARCHITECTURE.md; "+
+				"use an argument or a small interface that a higher folder supplies", rel, imported, from, to))
+		}
 	}
-	from, to := placeOf(rel), placeOf(imported)
-	var why string
-	switch {
-	case from == unlisted || to == unlisted:
-		return []string{fmt.Sprintf("%s imports %s: one of them is in no layer; use a folder that is in %s", rel, name, where)}
-	case from == to || to.layer < from.layer:
-		return nil
-	case to.layer == from.layer:
-		why = fmt.Sprintf("%s and %s are independent", from.name(), to.name())
-	default:
-		why = fmt.Sprintf("%s is above %s", to.name(), from.name())
+	return problems
+}
+
+// pictureProblems reports cycles, and arrows for which there is no import. imported maps each folder to
+// those that its packages import.
+func (g folderGraph) pictureProblems(imported folderGraph) []string {
+	var problems []string
+	for _, from := range sortedKeys(g) {
+		if slices.Contains(g.below(from), from) {
+			problems = append(problems, fmt.Sprintf("the arrows from %s lead back to it: move the shared code to a lower folder", from))
+		}
+		for _, to := range g[from] {
+			if !slices.Contains(imported[from], to) {
+				problems = append(problems, fmt.Sprintf("%s does not import %s: remove the arrow", from, to))
+			}
+		}
 	}
-	return []string{fmt.Sprintf("%s imports %s: %s in %s; use an argument or a small interface that a higher layer supplies", rel, name, why, where)}
+	return problems
 }

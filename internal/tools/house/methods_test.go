@@ -6,8 +6,8 @@ import (
 
 	"golang.org/x/tools/go/types/typeutil"
 
-	"simulacrum/internal/soak"
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/source"
 )
 
 // maxSchemaMethods limits the method set of each type in db/sql/schema and below it.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/source"
 )
 
 // A user's module may select a version of raft with which the database does not compile. The

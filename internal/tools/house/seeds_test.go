@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/modpath"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/base/modpath"
+	"simulacrum/internal/host/soak"
 )
 
 // Without package soak, rapid draws new values in each go test, which could then fail without a change.
@@ -21,8 +21,8 @@ func TestPropertiesAreSeeded(t *testing.T) {
 	for line := range strings.Lines(string(out)) {
 		paths := strings.Fields(line)
 		// The package's own path comes first, which covers the tests of soak itself.
-		if slices.Contains(paths, "pgregory.net/rapid") && !slices.Contains(paths, modpath.Path+"/internal/soak") {
-			t.Errorf("the tests of %s use rapid: import internal/soak in one of them", paths[0])
+		if slices.Contains(paths, "pgregory.net/rapid") && !slices.Contains(paths, modpath.Path+"/internal/host/soak") {
+			t.Errorf("the tests of %s use rapid: import internal/host/soak in one of them", paths[0])
 		}
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"go/token"
 	"strings"
 
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/source"
 )
 
 // Sizes beyond which a file or function is mentioned, and beyond which it fails.

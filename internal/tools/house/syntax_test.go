@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/source"
 )
 
 // unreadSyntax maps the fields of the syntax tree that may stay unread to the reason.
@@ -39,7 +39,7 @@ func TestSyntaxTreeIsRead(t *testing.T) {
 		if isTree {
 			tree = p.Types.Scope()
 		}
-		if !source.In(p.Rel(), "db/sql") || p.Rel() == "db/sql/parser" || p.Rel() == "db/sql/build/testcat" || p.Rel() == "db/sql/memdb" {
+		if !source.In(p.Rel(), "db/sql") || p.Rel() == "db/sql/parser" || p.Rel() == "db/sql/internal/build/testcat" || p.Rel() == "db/sql/memdb" {
 			continue
 		}
 		for _, f := range p.Files {

@@ -10,7 +10,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"simulacrum/internal/shard"
+	"simulacrum/internal/base/shard"
 )
 
 // defaultAutoBudget bounds the sweep of each automatic mutant, since every sample has survivors.

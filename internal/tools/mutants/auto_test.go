@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // The mutations of a file are the expected ones, and each is a patch that applies.

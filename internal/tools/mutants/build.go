@@ -12,10 +12,10 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/source"
-	"simulacrum/internal/status"
+	"simulacrum/internal/host/source"
+	"simulacrum/internal/host/status"
+	"simulacrum/internal/host/twobuilds"
 	"simulacrum/internal/tools/patch"
-	"simulacrum/internal/twobuilds"
 )
 
 // noDebugInfo halves the time to link a command.

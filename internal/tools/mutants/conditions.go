@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/source"
 	"simulacrum/internal/tools/patch"
 )
 

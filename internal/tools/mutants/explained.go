@@ -16,7 +16,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"simulacrum/checker/report"
+	"simulacrum/internal/verdict/report"
 )
 
 // explainCase is a mutant on which -explain is measured, and the scenario that finds it.

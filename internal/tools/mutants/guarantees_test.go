@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/guarantee/guaranteetest"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/verdict/guarantee/guaranteetest"
 )
 
 // guaranteeMutants has a mutant for each guarantee whose check needs the database.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // forgetScores leaves the results of single runs.

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/internal/shard"
-	"simulacrum/internal/status"
+	"simulacrum/internal/base/shard"
+	"simulacrum/internal/host/status"
 )
 
 func main() {

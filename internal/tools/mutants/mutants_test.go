@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // change makes a patch of the fake module that puts body into the named rule.

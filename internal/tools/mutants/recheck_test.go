@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 func TestRecheckInputsExist(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/source"
 )
 
 // generated is what an automatic mutant has besides its patch.

@@ -11,7 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"simulacrum/internal/status"
+	"simulacrum/internal/host/status"
 	"simulacrum/internal/tools/coverage/table"
 )
 

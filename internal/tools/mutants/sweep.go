@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"simulacrum/internal/fairshare"
+	"simulacrum/internal/base/fairshare"
 )
 
 // Block is the sweep of one block of seeds, up to the first catch.

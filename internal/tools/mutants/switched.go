@@ -14,7 +14,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/status"
+	"simulacrum/internal/host/status"
 	"simulacrum/internal/tools/patch"
 )
 

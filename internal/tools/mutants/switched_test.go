@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/checker/report"
+	"simulacrum/internal/verdict/report"
 )
 
 func TestSwitchMutant(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // Tests that a patch names run against the patched source, after the sweeps, and count if they

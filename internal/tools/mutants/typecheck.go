@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
-	"simulacrum/internal/status"
+	"simulacrum/internal/host/status"
 )
 
 // typeChecker checks that patched packages still compile. It uses the export data of the unpatched

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"simulacrum/internal/fsmodel/trial"
+	"simulacrum/internal/base/fsmodel/trial"
 )
 
 // This file runs inside the virtual machine.

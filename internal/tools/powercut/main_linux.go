@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"simulacrum/internal/fsmodel/trial"
+	"simulacrum/internal/base/fsmodel/trial"
 )
 
 // slowWrite is the latency of file data in each program's second run. It lets a commit of the journal

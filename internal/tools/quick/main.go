@@ -9,8 +9,8 @@ import (
 	"os/exec"
 	"strings"
 
-	"simulacrum/internal/source"
-	"simulacrum/internal/status"
+	"simulacrum/internal/host/source"
+	"simulacrum/internal/host/status"
 )
 
 type options struct {

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/source"
 )
 
 // goPackage is a package as go list prints it.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/modpath"
+	"simulacrum/internal/base/modpath"
 )
 
 // house is the package whose tests read all sources and documents.

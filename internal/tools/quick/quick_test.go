@@ -9,8 +9,8 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"simulacrum/internal/modpath"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/base/modpath"
+	"simulacrum/internal/host/soak"
 )
 
 func check(t *testing.T, err error) {

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // sampleFiles returns a module whose path is the argument, and whose product is named oldname.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/internal/tools/patch"
 )
 
@@ -56,7 +56,7 @@ func TestNoUseOfThePathIsMissed(t *testing.T) {
 	for name, text := range c.files {
 		for _, line := range missedUses(r.rewriteText(text), c.path) {
 			t.Errorf("%s: make rename would not change this line:\n\t%s\n"+
-				"For the module's path, use package internal/modpath or go list -m. For the product's name, extend productName.", name, line)
+				"For the module's path, use package internal/base/modpath or go list -m. For the product's name, extend productName.", name, line)
 		}
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"simulacrum/internal/process"
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/process"
+	"simulacrum/internal/host/source"
 )
 
 // options are the flags, of which at most one is set.

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/internal/process"
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/process"
+	"simulacrum/internal/host/source"
 )
 
 // runner runs the commands of figures in the root of a module.

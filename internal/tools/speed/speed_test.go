@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/process"
+	"simulacrum/internal/host/process"
 )
 
 // figureData returns a figure without a value, whose command must print "value N".

@@ -10,9 +10,10 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
-	_ "simulacrum/internal/roomy"
-	"simulacrum/internal/soak"
+	_ "simulacrum/internal/host/roomy"
+	"simulacrum/internal/host/soak"
 	"simulacrum/scenarios"
+	"simulacrum/simtest/spec"
 )
 
 var regions = []string{"us-east", "us-west", "europe-west"}
@@ -23,7 +24,7 @@ func singleNode() *scenarios.Scenario {
 	s.Name, s.Workload.Name = "generated", "idle"
 	s.Faults.From, s.Faults.To = 0, 0
 	s.Topology.Ranges = 1
-	s.Clocks.MaxOffset = scenarios.Duration(50 * time.Millisecond) // schema changes wait for it
+	s.Clocks.MaxOffset = spec.Duration(50 * time.Millisecond) // schema changes wait for it
 	s.Duration = s.Checks.Liveness
 	return s
 }
@@ -38,7 +39,7 @@ func drawCluster(t *rapid.T) *scenarios.Scenario {
 	if s.Dialect == scenarios.DialectCockroach && s.Seed%8 == 0 {
 		s.Topology.Replicas = len(regions)
 		for _, name := range regions[1:] {
-			s.Topology.Regions = append(s.Topology.Regions, scenarios.Region{Name: name, Zones: []string{"a"}, Nodes: 1})
+			s.Topology.Regions = append(s.Topology.Regions, spec.Region{Name: name, Zones: []string{"a"}, Nodes: 1})
 		}
 	}
 	return s

@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/server"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/internal/scripts"
+	"simulacrum/simtest/spec"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/pgbench"
 )
@@ -230,7 +231,7 @@ func (r *rehearsal) finish(m material) []observation {
 	s := r.scenario
 	s.Workload.Name, s.Workload.Pgbench = "pgbench", app
 	// The bound on liveness includes the loading of the schema.
-	s.Duration = scenarios.Duration(time.Duration(r.stage.Sim.Now()*5/4).Round(time.Second) + 3*time.Second)
+	s.Duration = spec.Duration(time.Duration(r.stage.Sim.Now()*5/4).Round(time.Second) + 3*time.Second)
 	s.Checks.Liveness, s.Workload.Timeout = s.Duration, s.Duration
 	s.Workload.Think = 0
 	return observations

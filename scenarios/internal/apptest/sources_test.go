@@ -16,10 +16,10 @@ import (
 	"simulacrum/cluster/always"
 	"simulacrum/cluster/replaydb"
 	"simulacrum/db/sql/parser"
+	"simulacrum/internal/sqlgen/alter"
+	"simulacrum/internal/sqlgen/procedural"
+	"simulacrum/internal/sqlgen/smith"
 	"simulacrum/scenarios"
-	"simulacrum/workloads/alter"
-	"simulacrum/workloads/procedural"
-	"simulacrum/workloads/smith"
 )
 
 // material is what a source supplies beside the schema, which it passes to rehearsal.define. Any
@@ -138,7 +138,7 @@ func readTestFiles() (all []testFile, err error) {
 		}
 		return err
 	}
-	for _, root := range []string{"cluster/sqltest", "db/sql/conn", "cmd/simulate/serve/testdata/applications"} {
+	for _, root := range []string{"cluster/sqltest", "db/sql/conn", "cmd/simulate/internal/serve/testdata/applications"} {
 		if err := fs.WalkDir(module, root, visit); err != nil {
 			return nil, err
 		}

@@ -8,12 +8,12 @@ import (
 	"strings"
 
 	"simulacrum/checker"
-	"simulacrum/checker/report"
 	"simulacrum/db/sql/search"
+	"simulacrum/internal/sqlgen/repro"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/repro"
 )
 
 const (

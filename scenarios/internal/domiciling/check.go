@@ -8,7 +8,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/cluster"
 	"simulacrum/nemesis"
-	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 )
 
 // Check searches the disks of all nodes, including those that are down. places[i] is where nodes[i]
@@ -29,11 +29,11 @@ func Check(nodes []*cluster.Node, places []nemesis.Place) checker.Verdict {
 			unreadable = append(unreadable, fmt.Sprintf("the disk of %s cannot be decrypted: %v", n.Name(), err))
 		}
 		for _, f := range files {
-			if f.Encrypted && bytes.Contains(f.Stored, []byte(workloads.Domicile)) {
+			if f.Encrypted && bytes.Contains(f.Stored, []byte(driver.Domicile)) {
 				exposed = append(exposed, fmt.Sprintf("%s of %s has rows in plain text.", f.Path, n.Name()))
 			}
 			for _, r := range regions {
-				found := bytes.Count(f.Content, []byte(workloads.Domicile+r))
+				found := bytes.Count(f.Content, []byte(driver.Domicile+r))
 				if r == at {
 					home += found
 				} else if found > 0 {

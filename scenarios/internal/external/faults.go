@@ -9,8 +9,8 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/internal/app/inject"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/scenarios/internal/txnwatch"
-	"simulacrum/scenarios/outside"
 	"simulacrum/sim/env"
 )
 
@@ -48,10 +48,10 @@ func (v *Visitors) Starts() []inject.Start { return v.starts }
 func (v *Visitors) WatchTraffic() *inject.Traffic { return v.faults.WatchTraffic() }
 
 // arm injects a fault now, or makes it wait for its point.
-func (v *Visitors) arm(f outside.FaultSpec) {
+func (v *Visitors) arm(f faultspec.Spec) {
 	request := v.requested
 	v.requested++
-	if f.Action == outside.ClusterFault && f.Point == outside.Immediately {
+	if f.Action == faultspec.ClusterFault && f.Point == faultspec.Immediately {
 		v.beginClusterFault(f, request)
 		return
 	}
@@ -59,7 +59,7 @@ func (v *Visitors) arm(f outside.FaultSpec) {
 	v.faults.Arm(f)
 }
 
-func (v *Visitors) beginClusterFault(spec outside.FaultSpec, request int) {
+func (v *Visitors) beginClusterFault(spec faultspec.Spec, request int) {
 	if f, err := v.clusterFault(spec); err == nil { // a replay with another topology may lack the target
 		v.starts = append(v.starts, inject.Start{Request: request, At: time.Duration(v.Now()), Report: len(v.Faults())})
 		v.run.Life.Nemesis.Begin(f)
@@ -75,7 +75,7 @@ func (v *Visitors) apply(in *inject.Injection, id uint64) {
 		c.delay += in.Fault.For
 	}
 	switch f := in.Fault; {
-	case f.Action == outside.ClusterFault:
+	case f.Action == faultspec.ClusterFault:
 		// The fault may crash the gateway whose task is running, so it needs an event of its own.
 		v.sim.Schedule(0, "outside: fault", func() {
 			if !v.ended {
@@ -83,11 +83,11 @@ func (v *Visitors) apply(in *inject.Injection, id uint64) {
 			}
 		})
 		return
-	case f.Action == outside.DropIdle:
+	case f.Action == faultspec.DropIdle:
 		in.Effects = v.dropIdle(v.conns[id])
-	case f.Action == outside.Cut && f.Point.AtCommit():
+	case f.Action == faultspec.Cut && f.Point.AtCommit():
 		v.cuts++
-		v.cut = &Commit{Conn: id, Done: f.Point == outside.AfterCommit, Statements: in.Statements}
+		v.cut = &Commit{Conn: id, Done: f.Point == faultspec.AfterCommit, Statements: in.Statements}
 		v.sim.World().Log("the connection c%d is cut, done %t: %s", id, v.cut.Done, strings.Join(in.Statements, "; "))
 	}
 	if in.Effects > 0 {
@@ -114,13 +114,13 @@ func (v *Visitors) dropIdle(trigger *visitor) (dropped int64) {
 
 // InterruptCommit implements txnwatch.ExternalClient.
 func (c *visitor) InterruptCommit(done bool, statements []conn.Statement) (cut bool, err error) {
-	point := outside.BeforeCommit
+	point := faultspec.BeforeCommit
 	if done {
-		point = outside.AfterCommit
+		point = faultspec.AfterCommit
 	}
 	c.request = c.commitOf(statements)
 	action := c.owner.faults.Reach(point, c.request)
-	return action == outside.Cut, inject.ForcedError(action)
+	return action == faultspec.Cut, inject.ForcedError(action)
 }
 
 func (c *visitor) commitOf(statements []conn.Statement) inject.Request {
@@ -128,7 +128,7 @@ func (c *visitor) commitOf(statements []conn.Statement) inject.Request {
 }
 
 // Count starts counting the statements and commits that pass a filter. It does not affect the run.
-func (v *Visitors) Count(filter outside.Filter) *inject.Counts { return v.faults.Count(filter) }
+func (v *Visitors) Count(filter faultspec.Filter) *inject.Counts { return v.faults.Count(filter) }
 
 // StopCounting makes all Counts ignore what programs do after this call.
 func (v *Visitors) StopCounting() { v.faults.StopCounting() }
@@ -163,10 +163,10 @@ func (i injector) BeforeStatement(s conn.Statement) error {
 	if s.IsDML() {
 		c.request = inject.Request{Conn: c.id, Statements: []conn.Statement{s}}
 	}
-	var action outside.Action
+	var action faultspec.Action
 	if !c.isCut {
 		action = c.owner.faults.BeforeStatement(c.id, s, c.aborted)
-		c.isCut = action == outside.Cut
+		c.isCut = action == faultspec.Cut
 	}
 	// In an aborted block, a statement either ends that state, or fails and gets a response of its own.
 	c.aborted = false

@@ -6,9 +6,9 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/racesearch"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/scenarios/internal/hostclock"
 	"simulacrum/scenarios/internal/txnwatch"
-	"simulacrum/scenarios/outside"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 )
@@ -48,7 +48,7 @@ func (h *Host) Ended() bool { return h.v.ended }
 func (h *Host) Injections() []*inject.Injection { return h.v.faults.Injections() }
 
 // CountAll starts counting all statements and commits.
-func (h *Host) CountAll() *inject.Counts { return h.v.Count(outside.Filter{}) }
+func (h *Host) CountAll() *inject.Counts { return h.v.Count(faultspec.Filter{}) }
 
 // Advance runs the simulation and delivers inputs, until a time or the end of the session.
 func (h *Host) Advance(to sim.Time) {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/scenarios/outside"
+	"simulacrum/internal/app/outside"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 )

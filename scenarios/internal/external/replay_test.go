@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"simulacrum/checker"
-	"simulacrum/scenarios/outside"
+	"simulacrum/internal/app/outside"
 )
 
 func TestReplayThatLostMostIsVacuous(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/race"
-	"simulacrum/scenarios/outside"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/sim/env"
 )
 
@@ -81,19 +81,19 @@ func (c *visitor) respond(t env.Task, data []byte) bool {
 	if !c.responding {
 		c.request = inject.Request{}
 	}
-	if first && faults.Watches(outside.BeforeResponse) {
-		action, injected := c.reach(outside.BeforeResponse, request)
+	if first && faults.Watches(faultspec.BeforeResponse) {
+		action, injected := c.reach(faultspec.BeforeResponse, request)
 		if injected && !c.survives(t, action) {
 			return false
 		}
 	}
 	middle := 0
-	if faults.Watches(outside.BetweenRows) {
+	if faults.Watches(faultspec.BetweenRows) {
 		middle = middleRow(data)
 	}
 	if middle > 0 {
 		// The batch is split only for a fault, so that watching does not change the run.
-		action, injected := c.reach(outside.BetweenRows, request)
+		action, injected := c.reach(faultspec.BetweenRows, request)
 		if injected {
 			c.send(data[:middle])
 			data = data[middle:]
@@ -112,7 +112,7 @@ func endsWithReady(data []byte) bool {
 }
 
 // reach is like Faults.Reach, and also reports whether any fault was injected.
-func (c *visitor) reach(point outside.Point, r inject.Request) (interrupt outside.Action, injected bool) {
+func (c *visitor) reach(point faultspec.Point, r inject.Request) (interrupt faultspec.Action, injected bool) {
 	before := c.faults
 	interrupt = c.owner.faults.Reach(point, r)
 	return interrupt, c.faults > before
@@ -123,8 +123,8 @@ const faultStartTime = time.Millisecond
 
 // survives waits for the faults that were injected into a response, and reports whether its rest
 // arrives. That rest counts as unsent, so it is lost with its gateway.
-func (c *visitor) survives(t env.Task, action outside.Action) bool {
-	if action == outside.Cut {
+func (c *visitor) survives(t env.Task, action faultspec.Action) bool {
+	if action == faultspec.Cut {
 		return false
 	}
 	c.delay = max(c.delay, faultStartTime)

@@ -12,9 +12,10 @@ import (
 	"simulacrum/db/rpc"
 	"simulacrum/db/sql/pgwire"
 	"simulacrum/internal/app/inject"
+	"simulacrum/internal/app/outside"
 	"simulacrum/nemesis"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/scenarios/internal/txnwatch"
-	"simulacrum/scenarios/outside"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
@@ -136,7 +137,7 @@ func (v *Visitors) Faults() []nemesis.Report { return v.run.Life.Nemesis.Reports
 
 // CheckFault is like CheckSpec for the text of a fault.
 func (v *Visitors) CheckFault(text string) error {
-	f, err := outside.ParseFault(text)
+	f, err := faultspec.Parse(text)
 	if err != nil {
 		return err
 	}
@@ -144,19 +145,19 @@ func (v *Visitors) CheckFault(text string) error {
 }
 
 // CheckSpec returns an error if a fault cannot be injected in this run.
-func (v *Visitors) CheckSpec(f outside.FaultSpec) error {
+func (v *Visitors) CheckSpec(f faultspec.Spec) error {
 	err := f.Validate()
-	if err == nil && f.Action == outside.ClusterFault {
+	if err == nil && f.Action == faultspec.ClusterFault {
 		_, err = v.clusterFault(f)
 	}
-	if err == nil && f.Action == outside.Hold && !v.run.Races.Active() {
+	if err == nil && f.Action == faultspec.Hold && !v.run.Races.Active() {
 		err = errors.New("the session does not track races: start a new one with -isolation read-committed")
 	}
 	return err
 }
 
 // clusterFault returns the fault of the nemesis that carries out a ClusterFault at this moment.
-func (v *Visitors) clusterFault(spec outside.FaultSpec) (f nemesis.Fault, err error) {
+func (v *Visitors) clusterFault(spec faultspec.Spec) (f nemesis.Fault, err error) {
 	now := time.Duration(v.sim.Now())
 	if spec.Cluster != nil {
 		f = *spec.Cluster

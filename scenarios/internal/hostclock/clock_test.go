@@ -6,7 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "simulacrum/internal/soak" // seeds rapid
+	_ "simulacrum/internal/host/soak" // seeds rapid
 )
 
 func TestConversions(t *testing.T) {

@@ -1,5 +1,5 @@
 // Package txnwatch records what the transactions of SQL clients read and write, as their gateways
-// see it, and has checker/observed judge them. It needs no knowledge of the clients, so it works
+// see it, and has internal/verdict/observed judge them. It needs no knowledge of the clients, so it works
 // for any program.
 //
 // A Recorder has one Follower for each connection, and a Follower has at most one open Txn.

@@ -2,13 +2,13 @@ package txnwatch
 
 import (
 	"simulacrum/checker/history"
-	"simulacrum/checker/observed"
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
 	"simulacrum/internal/app/race"
-	"simulacrum/internal/excuse"
+	"simulacrum/internal/verdict/excuse"
+	"simulacrum/internal/verdict/observed"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 )

@@ -4,10 +4,10 @@ import (
 	"bytes"
 
 	"simulacrum/checker/history"
-	"simulacrum/checker/observed"
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/internal/verdict/observed"
 	"simulacrum/sim"
 )
 

@@ -3,7 +3,7 @@ package txnwatch
 import (
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/fetch"
-	"simulacrum/internal/excuse"
+	"simulacrum/internal/verdict/excuse"
 )
 
 // lockObserver records the locks that a transaction requests. They are the evidence for deadlocks,

@@ -8,7 +8,6 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/checker/observed"
 	"simulacrum/cluster/fixture"
 	"simulacrum/db/keys"
 	"simulacrum/db/sql/catalog"
@@ -16,7 +15,8 @@ import (
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/store"
 	"simulacrum/internal/app/racesearch"
-	"simulacrum/internal/excuse"
+	"simulacrum/internal/verdict/excuse"
+	"simulacrum/internal/verdict/observed"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 )

@@ -4,8 +4,8 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/rowtext"
 	"simulacrum/db/sql/schema"
-	"simulacrum/internal/app/rowtext"
 	"simulacrum/internal/app/txnlog"
 )
 

@@ -5,10 +5,10 @@ import (
 	"sort"
 
 	"simulacrum/checker/history"
-	"simulacrum/checker/observed"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
+	"simulacrum/internal/verdict/observed"
 )
 
 // Txn is a transaction that is observed. It implements kv.TxnObserver.

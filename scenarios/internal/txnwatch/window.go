@@ -5,7 +5,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/checker/observed"
+	"simulacrum/internal/verdict/observed"
 	"simulacrum/sim"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"simulacrum/checker/history"
-	"simulacrum/checker/observed"
+	"simulacrum/internal/verdict/observed"
 )
 
 // A truncated history stays small, raises no false alarm, and still finds a read that misses a

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/internal/shard"
+	"simulacrum/internal/base/shard"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/internal/modpath"
-	"simulacrum/internal/status"
+	"simulacrum/internal/base/modpath"
+	"simulacrum/internal/host/status"
 	"simulacrum/simtest/run"
 )
 

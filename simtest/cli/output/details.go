@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
-	"simulacrum/checker/report"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/simtest/run"
 )
 

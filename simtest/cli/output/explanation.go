@@ -6,7 +6,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"simulacrum/checker/report"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/sim"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/checker/report"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/simtest/internal/pattern"
 	"simulacrum/simtest/run"
 )

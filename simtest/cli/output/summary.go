@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
 	"simulacrum/simtest/run"
 )
 

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"simulacrum/checker"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/run"
 )

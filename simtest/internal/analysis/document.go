@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/checker/report"
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/simtest/run"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"simulacrum/checker"
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/run"
 )

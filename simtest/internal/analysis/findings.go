@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
 	"simulacrum/simtest/internal/fisher"
 	"simulacrum/simtest/run"
 )

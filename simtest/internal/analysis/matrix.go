@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
 	"simulacrum/simtest/run"
 )
 

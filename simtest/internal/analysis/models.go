@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"simulacrum/checker"
-	"simulacrum/checker/recorded"
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
+	"simulacrum/internal/verdict/recorded"
 )
 
 // modelRuns counts the runs whose checks came to the same results on consistency models.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/checker/report"
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/simtest/cli/output"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/internal/guarantee"
+	"simulacrum/internal/verdict/guarantee"
 	"simulacrum/simtest/internal/fisher"
 	"simulacrum/simtest/run"
 )

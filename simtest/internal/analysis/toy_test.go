@@ -9,10 +9,10 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
-	"simulacrum/checker/recorded"
 	"simulacrum/checker/toy"
-	"simulacrum/internal/guarantee/guaranteetest"
-	"simulacrum/internal/plant"
+	"simulacrum/internal/verdict/guarantee/guaranteetest"
+	"simulacrum/internal/verdict/plant"
+	"simulacrum/internal/verdict/recorded"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
 )

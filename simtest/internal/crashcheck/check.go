@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/sim/guest"
 	"simulacrum/simtest/internal/crashfs"
 	"simulacrum/simtest/internal/crashwire"
+	"simulacrum/simtest/internal/guest"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/modpath"
+	"simulacrum/internal/base/modpath"
 	"simulacrum/simtest/internal/crashfs"
 	"simulacrum/simtest/internal/filecalls"
 )

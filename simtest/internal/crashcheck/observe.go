@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/sim/guest"
 	"simulacrum/simtest/internal/crashfs"
 	"simulacrum/simtest/internal/filetrace"
+	"simulacrum/simtest/internal/guest"
 )
 
 // observations is what the comparison with Linux needs to know of a guest besides its history.

@@ -14,9 +14,9 @@ import (
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
-	"simulacrum/sim/guest"
 	"simulacrum/simtest/internal/crashfs"
 	"simulacrum/simtest/internal/crashwire"
+	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/world"
 )
 

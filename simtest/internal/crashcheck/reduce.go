@@ -4,7 +4,7 @@ import (
 	"iter"
 	"slices"
 
-	"simulacrum/internal/reduce"
+	"simulacrum/internal/base/reduce"
 	"simulacrum/simtest/internal/crashfs"
 	"simulacrum/simtest/internal/crashwire"
 )

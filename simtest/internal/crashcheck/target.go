@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/sim/guest"
+	"simulacrum/simtest/internal/guest"
 )
 
 // Target is the test binary of a package.

@@ -14,8 +14,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"pgregory.net/rapid"
 
-	"simulacrum/internal/fsmodel"
-	_ "simulacrum/internal/soak" // seeds rapid
+	"simulacrum/internal/base/fsmodel"
+	_ "simulacrum/internal/host/soak" // seeds rapid
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/disk/crashtest"

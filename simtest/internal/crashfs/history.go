@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"simulacrum/internal/fsmodel"
+	"simulacrum/internal/base/fsmodel"
 	"simulacrum/sim/disk"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/fsmodel"
+	"simulacrum/internal/base/fsmodel"
 	"simulacrum/sim/disk"
 )
 

@@ -11,14 +11,14 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"simulacrum/internal/fsmodel"
-	"simulacrum/internal/fsmodel/trial"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/base/fsmodel"
+	"simulacrum/internal/base/fsmodel/trial"
+	"simulacrum/internal/host/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 )
 
-var observed = flag.String("observed", "../../../internal/fsmodel/trial/testdata/ext4.txt", "the output of internal/tools/powercut")
+var observed = flag.String("observed", "../../../internal/base/fsmodel/trial/testdata/ext4.txt", "the output of internal/tools/powercut")
 
 // executeStep makes the calls that package guest makes for a step.
 func executeStep(fs vfs.FS, s trial.Step) {

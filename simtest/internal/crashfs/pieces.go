@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sort"
 
-	"simulacrum/internal/fsmodel"
+	"simulacrum/internal/base/fsmodel"
 	"simulacrum/sim/disk"
 )
 

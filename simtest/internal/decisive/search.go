@@ -8,7 +8,7 @@ import (
 	"math"
 	"slices"
 
-	"simulacrum/checker/report"
+	"simulacrum/internal/verdict/report"
 )
 
 // minGap is the number of events between two points below which the search does not go.

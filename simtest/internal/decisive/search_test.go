@@ -5,8 +5,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"simulacrum/checker/report"
-	_ "simulacrum/internal/soak" // seeds rapid
+	_ "simulacrum/internal/host/soak" // seeds rapid
+	"simulacrum/internal/verdict/report"
 )
 
 // Wherever the cause is, the window contains it and is not much longer than necessary, even if few

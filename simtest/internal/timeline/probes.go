@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/internal/modpath"
+	"simulacrum/internal/base/modpath"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/checker/report"
+	"simulacrum/internal/verdict/report"
 )
 
 var (

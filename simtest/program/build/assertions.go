@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/source"
 )
 
 // assertPackage is the package of the Antithesis SDK that has the assertions.

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"simulacrum/internal/status"
-	"simulacrum/sim/guest/overlay"
+	"simulacrum/internal/host/status"
+	"simulacrum/simtest/internal/guest/overlay"
 )
 
 // Program says what to compile.

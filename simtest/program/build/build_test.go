@@ -14,9 +14,9 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/soak"
-	"simulacrum/sim/guest/overlay"
+	"simulacrum/internal/host/soak"
 	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/internal/guest/overlay"
 	"simulacrum/simtest/run"
 )
 

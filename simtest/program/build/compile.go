@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/sim/guest/overlay"
+	"simulacrum/simtest/internal/guest/overlay"
 )
 
 // compilation is the work on one program. It takes rounds: the files for Linux may import further

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // The constants are in the module cache, in a file for Linux, and in the standard library. The version

@@ -17,8 +17,8 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/filecache"
-	"simulacrum/sim/guest/overlay"
+	"simulacrum/internal/host/filecache"
+	"simulacrum/simtest/internal/guest/overlay"
 )
 
 // Packages syscall and unix have thousands of names on Linux, of which the simulator implements a

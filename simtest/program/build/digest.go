@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"simulacrum/sim/guest/overlay"
+	"simulacrum/simtest/internal/guest/overlay"
 )
 
 // rules is the source of this package. A version number in its place would be forgotten.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/source"
 )
 
 // goFile is a source file. Most are the same on all platforms, and are never parsed.

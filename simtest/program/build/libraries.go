@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/mod/modfile"
 
-	"simulacrum/sim/guest/overlay"
+	"simulacrum/simtest/internal/guest/overlay"
 )
 
 // libraryFiles returns the files that package overlay has for a package, by their base names.

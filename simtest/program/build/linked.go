@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"simulacrum/internal/filecache"
+	"simulacrum/internal/host/filecache"
 )
 
 // link runs go build or go test -c, and sets c.binary.

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // The cached binary is reused while it is current, and never stands in for changed or deleted tests.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/sim/guest"
+	"simulacrum/simtest/internal/guest"
 )
 
 // omissionSection is the name of the custom section of a module that holds its Omissions.

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // A module that is copied to be patched keeps its tests, their data and its GODEBUG defaults. Tests

@@ -7,8 +7,8 @@ import (
 	"runtime"
 	"strings"
 
-	"simulacrum/internal/status"
-	"simulacrum/sim/guest/overlay"
+	"simulacrum/internal/host/status"
+	"simulacrum/simtest/internal/guest/overlay"
 )
 
 // enableRace makes the compilation instrument memory accesses. The go command refuses -race for

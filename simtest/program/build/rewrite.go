@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/sim/guest"
+	"simulacrum/simtest/internal/guest"
 )
 
 // insertion replaces length bytes at an offset of a file. None adds a line before the file's end.

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"os"
 
-	"simulacrum/internal/buildinfo"
+	"simulacrum/internal/host/buildinfo"
 )
 
 // appendSection adds a custom section with a list to a module, unless the list is empty.

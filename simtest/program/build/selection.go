@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/sim/guest"
+	"simulacrum/simtest/internal/guest"
 )
 
 // selection is one way to compile a package: its files, and why they are not those of Linux.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/sim/guest"
+	"simulacrum/simtest/internal/guest"
 )
 
 // planned returns the unit of a package with some files, without running the go command.

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"sync"
 
-	"simulacrum/internal/status"
-	"simulacrum/sim/guest/overlay"
+	"simulacrum/internal/host/status"
+	"simulacrum/simtest/internal/guest/overlay"
 )
 
 // fallbackToolchain builds guests if the user's Go cannot. Tests replace it by one that is installed.

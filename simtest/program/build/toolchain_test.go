@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/buildinfo"
-	"simulacrum/internal/soak"
-	"simulacrum/sim/guest/overlay"
+	"simulacrum/internal/host/buildinfo"
+	"simulacrum/internal/host/soak"
+	"simulacrum/simtest/internal/guest/overlay"
 	"simulacrum/simtest/run"
 )
 

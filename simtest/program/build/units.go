@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/modpath"
+	"simulacrum/internal/base/modpath"
 )
 
 // sysModule makes real system calls in its files for Linux, so those are never compiled.

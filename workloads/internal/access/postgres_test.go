@@ -14,9 +14,9 @@ import (
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
-	"simulacrum/workloads/internal/sqlgen/grammar"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/sqlgen/grammar"
 )
 
 var (

@@ -9,8 +9,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"simulacrum/internal/sqlgen/wire"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/internal/wire"
 	"simulacrum/workloads/sessions"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/internal/excuse"
+	"simulacrum/internal/sqlgen/grammar"
+	"simulacrum/internal/verdict/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/internal/sqlgen/grammar"
 	"simulacrum/workloads/sessions"
 )
 

@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
-	"simulacrum/internal/excuse"
+	"simulacrum/internal/base/sampling"
+	"simulacrum/internal/verdict/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/sessions"
@@ -138,7 +139,7 @@ func (c *client) runRound() bool {
 	return c.transact((*txn).usePhase) && (extra == nil || c.transact(extra))
 }
 
-func (c *client) drawLevel() level { return level(driver.Weighted(c.Rand, 2, 1, 1)) }
+func (c *client) drawLevel() level { return level(sampling.Weighted(c.Rand, 2, 1, 1)) }
 
 func (x *txn) configureSession() {
 	if x.conn == nil {

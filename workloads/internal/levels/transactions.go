@@ -7,7 +7,8 @@ import (
 	"strings"
 
 	"simulacrum/checker/history"
-	"simulacrum/internal/excuse"
+	"simulacrum/internal/base/sampling"
+	"simulacrum/internal/verdict/excuse"
 	"simulacrum/workloads/driver"
 )
 
@@ -24,7 +25,7 @@ func (x *txn) lockUnless(safe level) string {
 func (x *txn) useAccounts() {
 	ids, amount := x.Rand.Perm(accounts), 1+x.Rand.IntN(100)
 	const credit = "UPDATE accounts SET balance = balance + %d WHERE id = %d"
-	switch driver.Weighted(x.Rand, 3, 3, 2, 1, 4) {
+	switch sampling.Weighted(x.Rand, 3, 3, 2, 1, 4) {
 	case 0: // the recheck keeps the balance from becoming negative
 		x.begin()
 		chosen := fmt.Sprintf(x.oneOf("id + 0 = %d", "id IN (SELECT id FROM accounts WHERE id >= %d ORDER BY id LIMIT 1)"), ids[0])
@@ -69,7 +70,7 @@ func (x *txn) useFamily() {
 	x.refusals = []string{"23503", "23505"}
 	x.runSome(func() string {
 		parent, other, table := x.Rand.IntN(parents), x.Rand.IntN(parents), x.preferred(childTables())
-		switch driver.Weighted(x.Rand, 5, 4, 1, 1, 7, 1, 3, 1, 1) {
+		switch sampling.Weighted(x.Rand, 5, 4, 1, 1, 7, 1, 3, 1, 1) {
 		case 0:
 			return fmt.Sprintf("INSERT INTO parents VALUES (%d, 0), (%d, 0) ON CONFLICT DO NOTHING", parent, other)
 		case 1:
@@ -101,7 +102,7 @@ func (x *txn) useUnique() {
 		if x.chance(35) {
 			wanted = x.Rand.IntN(uniqueValues)
 		}
-		switch driver.Weighted(x.Rand, 5, 1, 2) {
+		switch sampling.Weighted(x.Rand, 5, 1, 2) {
 		case 0:
 			insert := fmt.Sprintf("INSERT INTO %s VALUES (%d, %d)", table, x.w.NextValue(), wanted)
 			if table != "postponed" { // a deferrable constraint cannot be an arbiter
@@ -125,7 +126,7 @@ func (x *txn) useBookings() {
 	x.runSome(func() string {
 		first := x.round + x.Rand.IntN(6)
 		slots := fmt.Sprintf("'[%d,%d]'", first, first+x.Rand.IntN(3))
-		switch driver.Weighted(x.Rand, 6, 1, 1) {
+		switch sampling.Weighted(x.Rand, 6, 1, 1) {
 		case 0:
 			return fmt.Sprintf("INSERT INTO bookings VALUES (%d, %s)%s", x.w.NextValue(), slots, x.oneOf("", " ON CONFLICT DO NOTHING"))
 		case 1:
@@ -140,7 +141,7 @@ func (x *txn) useBookings() {
 func (x *txn) useSeats() {
 	x.refusals = []string{"23505"}
 	insert := fmt.Sprintf("INSERT INTO seats VALUES (1, %d)", x.w.NextValue())
-	switch driver.Weighted(x.Rand, 2, 1, 1, 4) {
+	switch sampling.Weighted(x.Rand, 2, 1, 1, 4) {
 	case 0:
 		x.query("DELETE FROM seats WHERE id = 1")
 	case 1:

@@ -13,7 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"simulacrum/workloads/internal/wire"
+	"simulacrum/internal/sqlgen/wire"
 )
 
 const mechanism = "SCRAM-SHA-256"

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
-	"simulacrum/workloads/internal/wire"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/sqlgen/wire"
 )
 
 // TestModelOnPostgres checks the model and the client: PostgreSQL gives the predicted outcomes.

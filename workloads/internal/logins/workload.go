@@ -7,9 +7,9 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/sqlgen/wire"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/internal/wire"
 	"simulacrum/workloads/sessions"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"simulacrum/internal/hostspeed"
+	"simulacrum/internal/host/hostspeed"
 )
 
 // cores divides the machine into one core for the nodes, and the others for this process. A nil

@@ -10,9 +10,9 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/db/server"
-	"simulacrum/internal/cputime"
+	"simulacrum/internal/host/cputime"
 	"simulacrum/internal/node"
-	"simulacrum/internal/socket"
+	"simulacrum/internal/node/socket"
 	"simulacrum/sim"
 	"simulacrum/simtest/world"
 )

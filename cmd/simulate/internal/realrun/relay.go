@@ -5,7 +5,7 @@ import (
 	"errors"
 	"net"
 
-	"simulacrum/internal/socket"
+	"simulacrum/internal/node/socket"
 	"simulacrum/sim/env"
 )
 

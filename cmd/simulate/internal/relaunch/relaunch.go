@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"simulacrum/cluster"
-	"simulacrum/internal/status"
-	"simulacrum/internal/twobuilds"
+	"simulacrum/internal/host/status"
+	"simulacrum/internal/host/twobuilds"
 	"simulacrum/simtest/run"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "simulacrum/internal/soak" // seeds rapid
-	"simulacrum/internal/tools/fuzztest"
+	"simulacrum/db/internal/fuzztest"
+	_ "simulacrum/internal/host/soak" // seeds rapid
 )
 
 type leaf struct {

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"simulacrum/db/codec"
-	"simulacrum/internal/tools/fuzztest"
+	"simulacrum/db/internal/fuzztest"
 )
 
 func FuzzMessage(f *testing.F) {

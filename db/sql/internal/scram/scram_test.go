@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
-	"simulacrum/internal/tools/fuzztest"
+	"simulacrum/db/internal/fuzztest"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
 )
 
 // The test vector of RFC 7677, section 3.

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
 )
 
 var (

@@ -3,7 +3,7 @@ package isolation
 import (
 	"testing"
 
-	"simulacrum/internal/soak"
+	"simulacrum/internal/host/soak"
 )
 
 // ON CONFLICT DO NOTHING waits for the writer of a row with its unique value. Meanwhile another session

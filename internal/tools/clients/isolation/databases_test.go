@@ -11,8 +11,8 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
-	"simulacrum/internal/postgres"
-	_ "simulacrum/internal/roomy" // these tests allocate much and keep little
+	"simulacrum/internal/app/postgres"
+	_ "simulacrum/internal/host/roomy" // these tests allocate much and keep little
 	"simulacrum/sim/env"
 )
 

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/reduce"
-	"simulacrum/internal/soak"
-	"simulacrum/internal/suites"
+	"simulacrum/internal/base/reduce"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/suites"
 )
 
 var (

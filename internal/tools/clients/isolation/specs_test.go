@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/internal/postgres"
-	"simulacrum/internal/soak"
-	"simulacrum/internal/suites"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/soak"
+	"simulacrum/internal/host/suites"
 	"simulacrum/scenarios"
 	"simulacrum/simtest/live"
 )

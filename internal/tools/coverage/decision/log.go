@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"simulacrum/internal/buildinfo"
+	"simulacrum/internal/host/buildinfo"
 )
 
 // Run identifies a run of a sweep.

@@ -16,10 +16,10 @@ import (
 	"sync"
 	"time"
 
-	"simulacrum/internal/buildinfo"
-	"simulacrum/internal/filecache"
-	"simulacrum/internal/source"
-	"simulacrum/internal/status"
+	"simulacrum/internal/host/buildinfo"
+	"simulacrum/internal/host/filecache"
+	"simulacrum/internal/host/source"
+	"simulacrum/internal/host/status"
 )
 
 // meter measures rows. Counters belong to a process, so each scenario gets its own.

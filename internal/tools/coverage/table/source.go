@@ -25,7 +25,7 @@ import (
 const Command = "./cmd/simulate"
 
 // trackedFolders hold the code that decides what a scenario executes. They get counters.
-var trackedFolders = []string{"db", "workloads", "cluster", "scenarios"}
+var trackedFolders = []string{"db", "workloads", "internal/sqlgen", "cluster", "scenarios"}
 
 // faultFolder decides that too, but counters there would make the build compile all of simtest again.
 // Nearly every scenario has faults, so all its code counts as data of the packages that import it.

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/internal/filecache"
+	"simulacrum/internal/host/filecache"
 )
 
 // Seeds is a range of seeds that includes both ends.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
-	_ "simulacrum/internal/roomy"
+	_ "simulacrum/internal/host/roomy"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/simtest"

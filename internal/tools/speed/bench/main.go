@@ -15,8 +15,8 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/internal/process"
-	"simulacrum/internal/source"
+	"simulacrum/internal/host/process"
+	"simulacrum/internal/host/source"
 )
 
 // measurements get the path of simulate. They may create files beside it, which are removed afterwards.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"simulacrum/internal/cputime"
+	"simulacrum/internal/host/cputime"
 	"simulacrum/internal/node"
 )
 

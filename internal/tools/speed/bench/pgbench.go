@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"simulacrum/db/kv"
+	"simulacrum/internal/app/postgres"
 	"simulacrum/internal/node"
-	"simulacrum/internal/postgres"
 )
 
 // pgbench's manual asks for a scale of at least the number of clients.

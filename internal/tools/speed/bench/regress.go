@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strconv"
 
-	"simulacrum/internal/suites"
+	"simulacrum/internal/host/suites"
 )
 
 var regressTotals = regexp.MustCompile(`total: \d+ statements.* (\d+) rows, (\d+) accepts, (\d+) internal`)

@@ -9,8 +9,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"simulacrum/internal/cputime"
-	"simulacrum/internal/postgres"
+	"simulacrum/internal/app/postgres"
+	"simulacrum/internal/host/cputime"
 )
 
 const schemaTables = 500

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"simulacrum/internal/cputime"
+	"simulacrum/internal/host/cputime"
 )
 
 // The monitor counts polls instead of measuring time, so that a stop in a debugger is harmless.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/internal/app/outside"
 	"simulacrum/scenarios"
-	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/run"
 )
 

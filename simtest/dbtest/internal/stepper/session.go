@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"simulacrum/db/kv"
-	"simulacrum/internal/app/faultspec"
 	"simulacrum/internal/app/inject"
+	"simulacrum/internal/app/outside"
+	"simulacrum/nemesis/faultspec"
 	"simulacrum/scenarios"
-	"simulacrum/scenarios/outside"
 	"simulacrum/sim"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/internal/app/outside"
 	"simulacrum/scenarios"
-	"simulacrum/scenarios/outside"
 )
 
 // Stepper is one run.

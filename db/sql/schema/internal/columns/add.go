@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/build"
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/schema/internal/constraints"

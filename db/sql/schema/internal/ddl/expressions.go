@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/build"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/schema/internal/sqltext"
 	"simulacrum/db/sql/schema/internal/tabledesc"
 	"simulacrum/db/sql/sqlstate"

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"regexp"
 
-	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/build"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/schema/internal/lookup"
 	"simulacrum/db/sql/schema/internal/sqltext"
 	"simulacrum/db/sql/tree"

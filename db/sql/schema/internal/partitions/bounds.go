@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/build"
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/schema/internal/ddl"

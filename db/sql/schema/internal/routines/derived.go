@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/internal/build"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/schema/internal/ddl"
 	"simulacrum/db/sql/schema/internal/lookup"
 	"simulacrum/db/sql/schema/internal/records"

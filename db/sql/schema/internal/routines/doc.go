@@ -1,3 +1,3 @@
 // Package routines creates, alters and drops functions, procedures, aggregates, operators, casts
-// and triggers. Package db/sql/routine executes them.
+// and triggers. Package db/sql/internal/routine executes them.
 package routines

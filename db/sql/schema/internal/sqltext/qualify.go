@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/build"
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/schema/internal/lookup"
 	"simulacrum/db/sql/sqlstate"

@@ -3,8 +3,8 @@ package usertypes
 import (
 	"slices"
 
-	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/build"
 	"simulacrum/db/sql/schema/internal/ddl"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"strings"
 
-	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/build"
 	"simulacrum/db/sql/schema/internal/ddl"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"

@@ -1,0 +1,3 @@
+package experiments
+
+import _ "simulacrum/internal/host/roomy" // these tests allocate much and keep little

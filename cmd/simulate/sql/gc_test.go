@@ -1,3 +1,0 @@
-package sql
-
-import _ "simulacrum/internal/roomy" // these tests allocate much and keep little

@@ -1,3 +1,0 @@
-package differential_test
-
-import _ "simulacrum/internal/roomy" // these tests allocate much and keep little
