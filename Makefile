@@ -4,7 +4,7 @@ BASE ?= HEAD
 SEEDS ?= 1-3
 BUDGET ?= 5m
 
-.PHONY: help install quick short test soak fmt vet sweep packages mutants unnoticed rename ci nightly
+.PHONY: help install quick short test soak fmt vet sweep packages rules mutants unnoticed rename ci nightly
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-9s %s\n", $$1, $$2 }' Makefile
@@ -36,6 +36,9 @@ sweep: ## run all scenarios (SEEDS=1-3)
 
 packages: ## list all packages with their summaries
 	@go list -f '{{.ImportPath}}: {{.Doc}}' ./...
+
+rules: ## list the database's rules with their code
+	@go run ./internal/tools/rules
 
 mutants: ## check that the database's mutants still apply and compile
 	for dir in patches bugs upgrades; do go run ./internal/tools/mutants -dir internal/tools/mutants/$$dir -check || exit; done

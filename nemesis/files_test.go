@@ -11,9 +11,8 @@ import (
 func TestReadText(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "plan")
 	for raw, want := range map[string]string{
-		"a\r\nb": "a\nb", "\ufeffa\rb": "a\nb", "a\rb\n": "a\rb\n",
-		"\xff\xfea\x00": "a", "a\x00b\x00": "ab", "\xfe\xff\x00a": "a", "\x00a\x00b": "ab",
-		"a\n\xe9": file + ": line 2: the text is neither UTF-8 nor UTF-16: save the file as UTF-8",
+		"\ufeffa\r\nb": "a\nb", "\xff\xfea\x00": "a",
+		"a\n\xe9": file + ": line 2: the text is neither UTF-8 nor UTF-16 with a byte-order mark: save the file as UTF-8",
 	} {
 		if err := os.WriteFile(file, []byte(raw), 0o600); err != nil {
 			t.Fatal(err)

@@ -97,7 +97,7 @@ func TestTextOfWindows(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "x.toml")
 	for name, text := range map[string]string{
 		"mark": "\ufeff" + twoRegions, "ends of lines": strings.ReplaceAll(twoRegions, "\n", "\r\n"), "little-endian": wide([]int{0, 1}, "\ufeff"),
-		"big-endian": wide([]int{1, 0}, "\ufeff"), "no mark": wide([]int{0, 1}, ""),
+		"big-endian": wide([]int{1, 0}, "\ufeff"),
 	} {
 		if err := os.WriteFile(file, []byte(text), 0o666); err != nil {
 			t.Fatal(err)

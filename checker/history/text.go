@@ -10,7 +10,8 @@ import (
 	"slices"
 
 	"github.com/klauspost/compress/zstd"
-	"golang.org/x/text/encoding/unicode"
+
+	"simulacrum/internal/base/textfile"
 )
 
 // Limits of what readers take. People bring histories of some gigabytes, whose events
@@ -48,15 +49,12 @@ type Text struct {
 	// kept is the whole text so far, to be read again if its events are out of order;
 	// nil when it was longer than maxKept.
 	kept   [][]byte
-	length int  // of kept
-	oldMac bool // lines end with a carriage return alone
-	// Packed names how the file was packed or encoded, empty when it was not.
-	Packed string
+	length int // of kept
 
 	renamer *renamer
 }
 
-// NewText opens a history. It reads the beginning.
+// NewText opens a history, decompresses it if need be, and reads its beginning.
 func NewText(r io.Reader) (*Text, error) {
 	t := &Text{line: 1, kept: [][]byte{}}
 	in := bufio.NewReaderSize(r, 64<<10)
@@ -66,52 +64,32 @@ func NewText(r io.Reader) (*Text, error) {
 			return nil, fmt.Errorf("reading the history: %w", err)
 		}
 		var unpacked io.Reader
+		var format string
 		counted := &counter{r: in}
 		switch {
 		case bytes.HasPrefix(head, []byte{0x1f, 0x8b}):
-			t.Packed = "gzip"
+			format = "gzip"
 			unpacked, err = gzip.NewReader(counted)
 		case bytes.Equal(head, []byte{0x28, 0xb5, 0x2f, 0xfd}):
-			t.Packed = "zstd"
+			format = "zstd"
 			unpacked, err = zstd.NewReader(counted, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
 		case bytes.HasPrefix(head, []byte("PK\x03\x04")), bytes.HasPrefix(head, []byte("BZh")), bytes.Equal(head, []byte{0xfd, '7', 'z', 'X'}):
 			return nil, errors.New("the file is compressed with zip, bzip2 or xz; decompress it first (gzip and zstd are read directly)")
 		default:
-			t.src = &limited{r: plainText(in, t), left: MaxText}
-			return t, t.fill()
+			t.src = &limited{r: textfile.NewReader(in), left: MaxText}
+			if err := t.fill(); err != nil {
+				return nil, err
+			}
+			return t, textfile.CheckStart(t.buf)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("the file has a %s header but cannot be decompressed: %w", t.Packed, err)
+			return nil, fmt.Errorf("the file has a %s header but cannot be decompressed: %w", format, err)
 		}
 		if layers == 2 {
 			return nil, errors.New("the file is compressed more than twice; decompress it first")
 		}
-		in = bufio.NewReaderSize(&unpacker{r: unpacked, packed: counted, how: t.Packed}, 64<<10)
+		in = bufio.NewReaderSize(&unpacker{r: unpacked, packed: counted, how: format}, 64<<10)
 	}
-}
-
-// plainText decodes UTF-16 and drops a byte-order mark. Text whose every second byte is
-// zero is UTF-16 without a mark.
-func plainText(in *bufio.Reader, t *Text) io.Reader {
-	head, _ := in.Peek(4)
-	endian, utf16 := unicode.LittleEndian, false
-	switch {
-	case bytes.HasPrefix(head, []byte{0xff, 0xfe}):
-		utf16 = true
-	case bytes.HasPrefix(head, []byte{0xfe, 0xff}):
-		endian, utf16 = unicode.BigEndian, true
-	case bytes.HasPrefix(head, []byte("\ufeff")):
-		in.Discard(3)
-	case len(head) == 4 && head[0] != 0 && head[1] == 0 && head[3] == 0:
-		utf16 = true
-	case len(head) == 4 && head[0] == 0 && head[1] != 0 && head[2] == 0:
-		endian, utf16 = unicode.BigEndian, true
-	}
-	if !utf16 {
-		return in
-	}
-	t.Packed = "UTF-16"
-	return unicode.UTF16(endian, unicode.UseBOM).NewDecoder().Reader(in)
 }
 
 // counter counts what is read.
@@ -181,14 +159,6 @@ func (t *Text) fill() error {
 			t.last = true
 		} else if err != nil {
 			return fmt.Errorf("reading the history: %w", err)
-		}
-	}
-	if t.base == nil {
-		t.oldMac = bytes.IndexByte(grown[:have], '\r') >= 0 && bytes.IndexByte(grown[:have], '\n') < 0
-	}
-	for i := len(t.buf); t.oldMac && i < have; i++ {
-		if grown[i] == '\r' {
-			grown[i] = '\n'
 		}
 	}
 	if t.kept != nil {

@@ -7,13 +7,13 @@ import (
 	"simulacrum/sim/env"
 )
 
-// Rule is a row of README.md.
+// Rule is one rule of the database.
 type Rule struct {
 	Text  string
 	Probe env.Probe // several rules may share one
 }
 
-// All returns the rules that have a probe, in the order of README.md.
+// All returns the rules, ordered by subject.
 func All() []Rule { return slices.Clone(table) }
 
 // Probes returns the probes that this package declares.

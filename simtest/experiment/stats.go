@@ -3,6 +3,8 @@ package experiment
 import (
 	"math"
 	"slices"
+
+	"gonum.org/v1/gonum/mathext"
 )
 
 // estimate is the mean of a measure over seeds.
@@ -74,13 +76,10 @@ func (s sample) changeFrom(base sample) *change {
 	return &change{Mean: e.Mean, Margin: e.Margin, Significant: e.Margin != nil && math.Abs(e.Mean) > *e.Margin}
 }
 
-// studentT returns the 97.5th percentile of Student's t distribution.
+// studentT returns the 97.5th percentile of Student's t distribution. Package distuv has it too, but
+// takes five seconds to compile.
 func studentT(degrees int) float64 {
-	exact := [...]float64{12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262, 2.228}
-	if degrees <= len(exact) {
-		return exact[degrees-1]
-	}
-	// The Cornish-Fisher expansion (Abramowitz and Stegun 26.7.5) is within 0.001 from here on.
 	n := float64(degrees)
-	return 1.959964 + 2.372272/n + 2.822499/(n*n) + 2.555850/(n*n*n)
+	x := mathext.InvRegIncBeta(n/2, 0.5, 0.05) // both tails together are I(n/(n+t²); n/2, 1/2)
+	return math.Sqrt(n * (1 - x) / x)
 }

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"golang.org/x/mod/semver"
-
 	"simulacrum/internal/host/soak"
 	"simulacrum/simtest"
 	"simulacrum/simtest/run"
@@ -139,16 +137,6 @@ func TestShrinkRestoresConstants(t *testing.T) {
 	})
 	if !strings.Contains(sc.String(), `"main.odd" = "default"`) {
 		t.Error(sc)
-	}
-}
-
-func TestCompareVersionsAsSemver(t *testing.T) {
-	for _, version := range []string{"", "v1.2.3", "v1.10.0", "v1.2.3-rc.1", "v1.2.3-rc.2", "v2.0.0+incompatible", "v1.2.4-0.20260101000000-0123456789ab"} {
-		for _, bound := range []string{"v1", "v1.2", "v1.2.3", "v1.2.4", "v1.9", "v2", "v1.2.3-rc", "v1.2.3-rc.1", "v1.2.3-rc.10", "v1.2.3-9", "v1.2.3-beta.2"} {
-			if got, want := compareVersions(version, bound), semver.Compare(version, bound); got != want {
-				t.Errorf("compareVersions(%q, %q) = %d, want %d", version, bound, got, want)
-			}
-		}
 	}
 }
 

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
-	"regexp"
 	"slices"
 	"strings"
+
+	"golang.org/x/mod/semver"
 
 	"simulacrum/simtest/spec"
 )
@@ -25,7 +25,7 @@ type VersionSettings struct {
 
 // includes reports whether the settings apply to a version.
 func (v VersionSettings) includes(version string) bool {
-	reaches := func(bound string) bool { return compareVersions(version, lowestVersion(bound)) >= 0 }
+	reaches := func(bound string) bool { return semver.Compare(version, lowestVersion(bound)) >= 0 }
 	return (v.Since == "" || reaches(v.Since)) && (v.Before == "" || !reaches(v.Before))
 }
 
@@ -35,54 +35,12 @@ func lowestVersion(bound string) string {
 	if isExact(bound) {
 		return bound
 	}
-	return bound + "-0"
+	return semver.Canonical(bound) + "-0"
 }
 
 // isExact reports whether a version always names the same source.
-func isExact(version string) bool { return exactVersion.MatchString(version) }
-
-// Parts of a semantic version. Numbers have no leading zeros.
-const (
-	versionNumber  = `(0|[1-9]\d*)`
-	prereleasePart = `(` + versionNumber + `|\d*[A-Za-z-][\dA-Za-z-]*)`
-	fullVersion    = `v` + versionNumber + `(\.` + versionNumber + `){2}(-` + prereleasePart + `(\.` + prereleasePart + `)*)?`
-)
-
-var (
-	exactVersion = regexp.MustCompile(`^` + fullVersion + `(\+[\w.-]+)?$`)
-	versionBound = regexp.MustCompile(`^(v` + versionNumber + `(\.` + versionNumber + `)?|` + fullVersion + `)$`)
-)
-
-// compareVersions compares two versions or bounds by the rules of semantic versioning.
-func compareVersions(a, b string) int {
-	aNumbers, aPrerelease := splitVersion(a)
-	bNumbers, bPrerelease := splitVersion(b)
-	prereleaseOrder := slices.CompareFunc(aPrerelease, bPrerelease, compareVersionParts)
-	if aPrerelease == nil || bPrerelease == nil { // a release follows its prereleases
-		prereleaseOrder = -prereleaseOrder
-	}
-	return cmp.Or(slices.CompareFunc(aNumbers, bNumbers, compareVersionParts), prereleaseOrder)
-}
-
-// splitVersion returns the three numbers of a version, of which omitted ones are 0, and the parts of its prerelease.
-func splitVersion(version string) (numbers, prerelease []string) {
-	version, _, _ = strings.Cut(strings.TrimPrefix(version, "v"), "+")
-	release, suffix, isPrerelease := strings.Cut(version, "-")
-	if isPrerelease {
-		prerelease = strings.Split(suffix, ".")
-	}
-	return strings.Split(release+".0.0", ".")[:3], prerelease
-}
-
-// compareVersionParts orders numbers of any length by value, and before all other texts.
-func compareVersionParts(a, b string) int {
-	digits := func(part string) int {
-		if strings.Trim(part, "0123456789") != "" {
-			return math.MaxInt
-		}
-		return len(part)
-	}
-	return cmp.Or(cmp.Compare(digits(a), digits(b)), cmp.Compare(a, b))
+func isExact(version string) bool {
+	return semver.IsValid(version) && semver.Canonical(version)+semver.Build(version) == version
 }
 
 // version returns the version of the program's library, or else of its package, or "".
@@ -137,7 +95,7 @@ func (p *Program) checkVersions() error {
 	}
 	for _, v := range p.Versions {
 		for _, bound := range []string{v.Since, v.Before} {
-			if bound != "" && !versionBound.MatchString(bound) {
+			if bound != "" && (!semver.IsValid(bound) || semver.Build(bound) != "") {
 				return fmt.Errorf(`versions: %q is not a version: write it without leading zeros, as "v3.6", "v3.5.8" or "v3.6.0-rc.1"`, bound)
 			}
 		}
@@ -145,7 +103,7 @@ func (p *Program) checkVersions() error {
 		switch {
 		case v.Since == "" && v.Before == "":
 			return errors.New("versions: set since or before in each entry")
-		case v.Before != "" && compareVersions(lowestVersion(since), lowestVersion(v.Before)) >= 0:
+		case v.Before != "" && semver.Compare(lowestVersion(since), lowestVersion(v.Before)) >= 0:
 			return fmt.Errorf("versions: none is since %s and before %s: make since the lower one", since, v.Before)
 		}
 	}

@@ -1,7 +1,7 @@
 package recheck
 
 import (
-	"math"
+	"gonum.org/v1/gonum/mathext"
 
 	"simulacrum/simtest/internal/fisher"
 )
@@ -19,25 +19,18 @@ func lowerBound(failed, runs int) float64 {
 	if failed <= 0 {
 		return 0
 	}
-	low, high := 0.0, float64(failed)/float64(runs)
-	for range 40 {
-		if p := (low + high) / 2; 1-chanceOfFewer(failed, runs, p) < risk {
-			low = p
-		} else {
-			high = p
-		}
-	}
-	return low
+	return mathext.InvRegIncBeta(float64(failed), float64(runs-failed+1), risk)
 }
 
 // chanceOfFewer returns the probability of fewer than k failures in n runs at the rate p.
-func chanceOfFewer(k, n int, p float64) (sum float64) {
-	logTerm := float64(n) * math.Log1p(-p) // the first terms would underflow without logarithms
-	for i := range k {
-		sum += math.Exp(logTerm)
-		logTerm += math.Log(float64(n-i) / float64(i+1) * p / (1 - p))
+func chanceOfFewer(k, n int, p float64) float64 {
+	switch {
+	case k <= 0:
+		return 0
+	case k > n:
+		return 1
 	}
-	return sum
+	return mathext.RegIncBeta(float64(n-k+1), float64(k), 1-p)
 }
 
 // passesNeeded is fisher.PassesNeeded, but returns maxRuns + 1 if no search can make that many runs.

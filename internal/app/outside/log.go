@@ -7,6 +7,8 @@ import (
 	"io"
 	"os"
 	"strings"
+
+	"simulacrum/internal/base/textfile"
 )
 
 // header begins every log.
@@ -56,7 +58,7 @@ func Read(name string) ([]Input, error) {
 }
 
 func read(r io.Reader, name string) ([]Input, error) {
-	in := bufio.NewReaderSize(r, 64<<10)
+	in := bufio.NewReaderSize(textfile.NewReader(r), 64<<10)
 	var all []Input
 	for n := 1; ; n++ {
 		line, err := in.ReadString('\n')
@@ -74,7 +76,7 @@ func read(r io.Reader, name string) ([]Input, error) {
 		}
 		line = strings.TrimRight(line, "\r\n")
 		if n == 1 {
-			if strings.TrimPrefix(line, "\ufeff") != header {
+			if line != header {
 				return nil, fmt.Errorf("%s:1: this is no record of a session: its first line should be %q", name, header)
 			}
 			continue

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"golang.org/x/term"
 )
 
 const (
@@ -16,10 +18,9 @@ const (
 	maxWidth = 78
 )
 
-// IsTerminal reports whether f is a device that can show colours and redraw a line.
+// IsTerminal reports whether f is a terminal that can show colours and redraw a line.
 func IsTerminal(f *os.File) bool {
-	info, err := f.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0 && os.Getenv("TERM") != "dumb"
+	return term.IsTerminal(int(f.Fd())) && os.Getenv("TERM") != "dumb"
 }
 
 // Draw replaces the current line of a terminal. It cuts the middle out of a long text.

@@ -50,8 +50,8 @@ func readPastBug(file string) (pastBug, error) {
 		return bug, err
 	}
 	var probe decision.Probe
-	for p := patch.NewParser(file, string(text)); p.At < len(p.Lines); p.At++ {
-		key, value, isHeader := strings.Cut(p.Lines[p.At], ":")
+	for i, line := range strings.Split(string(text), "\n") {
+		key, value, isHeader := strings.Cut(line, ":")
 		if !isHeader {
 			break
 		}
@@ -60,7 +60,7 @@ func readPastBug(file string) (pastBug, error) {
 			bug.id = strings.TrimSpace(value)
 		case "probe":
 			if err := probe.Add(strings.TrimSpace(value)); err != nil {
-				return bug, p.Errorf("%v", err)
+				return bug, fmt.Errorf("%s:%d: %w", file, i+1, err)
 			}
 		}
 	}

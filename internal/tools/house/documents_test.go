@@ -36,7 +36,7 @@ func TestDocuments(t *testing.T) {
 		t.Fatal(err)
 	}
 	files := markdownFiles(t, root)
-	for _, name := range []string{"README.md", "docs/README.md", "docs/decisions/simulation.md", "db/rules/README.md"} {
+	for _, name := range []string{"README.md", "docs/README.md", "docs/decisions/simulation.md", "db/README.md"} {
 		if !slices.Contains(files, name) {
 			t.Errorf("%s is not among the %d files that are checked", name, len(files))
 		}

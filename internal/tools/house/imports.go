@@ -174,8 +174,13 @@ var libraries = []string{
 	"github.com/nats-io",
 	"github.com/gomodule/redigo",    // sends the commands of Redis to guests
 	"github.com/tetratelabs/wazero", // runs guests
+	"golang.org/x/text/transform",
+	"github.com/yuin/goldmark",            // the author's text in an analysis
+	"github.com/sourcegraph/go-diff/diff", // the patches of mutants
+	"gonum.org/v1/gonum/mathext",          // confidence intervals
+	"golang.org/x/term",
 	"golang.org/x/tools",
-	"golang.org/x/mod", // validates the path for make rename
+	"golang.org/x/mod", // versions, and the path for make rename
 	"golang.org/x/sys",
 }
 

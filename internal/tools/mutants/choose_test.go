@@ -23,12 +23,8 @@ func TestScenariosFromCoverage(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	l := newLab(t, "id: A\nrule: r\n\n--- a/db/rows/rows.go\n+++ b/db/rows/rows.go\n@@ -14 +14 @@\n-\treturn seed > 0\n+\treturn seed != 3\n")
 	l.module = copyFakeModule(t, "../coverage/testdata/fake")
-	readme := filepath.Join(l.dir, "README.md")
-	if err := writeFile(readme, []byte(harm("").tableHead()+"\n|---|\n")); err != nil {
-		t.Fatal(err)
-	}
-	code, out, errs := l.run("-table", readme)
-	if text, _ := os.ReadFile(readme); code != 0 || !strings.Contains(string(text), "| A | r | rows | 3 | writes |") {
+	code, out, errs := l.run("-record")
+	if text, _ := os.ReadFile(filepath.Join(l.dir, "00.patch")); code != 0 || !strings.Contains(string(text), "caught-in: writes\n") {
 		t.Fatalf("exit code %d\n%s%s%s", code, out, errs, text)
 	}
 	if code, out, _ := l.run("-choose", "patch"); code != 2 || !strings.Contains(out, "nothing to run") {

@@ -7,8 +7,6 @@ import (
 	"io"
 	"strings"
 	"text/tabwriter"
-
-	"simulacrum/internal/tools/coverage/table"
 )
 
 // catches holds the IDs of mutants by scenario.
@@ -17,18 +15,14 @@ type catches struct {
 	possible map[string][]string // they have no recorded catch, and their patch names the scenario
 }
 
-// read adds the catches in the table of the README.md beside a folder's patches.
+// read adds the catches that a folder's patches record.
 func (c catches) read(dir string) error {
 	mutants, err := ReadMutants(dir)
 	if err != nil {
 		return err
 	}
-	recorded, err := table.RecordedScenarios(dir)
-	if err != nil {
-		return err
-	}
 	for _, m := range mutants {
-		switch names := recorded[m.ID]; {
+		switch names := m.CaughtIn; {
 		case len(names) > 1 || m.Control:
 		case len(names) == 0:
 			// A past bug that short sweeps miss names the scenario in which a long one found it.

@@ -2,7 +2,7 @@
 // removes one rule of the database, builds the command with each, sweeps the
 // scenarios in which the rule decides, and reports which check noticed, and how soon.
 //
-//	go run ./internal/tools/mutants -dir internal/tools/mutants/patches [-only M11,M14] [-seeds 200] [-blocks 1] [-jobs 2] [-check] [-tests-only] [-table FILE] [-v]
+//	go run ./internal/tools/mutants -dir internal/tools/mutants/patches [-only M11,M14] [-seeds 200] [-blocks 1] [-jobs 2] [-check] [-tests-only] [-list] [-record] [-v]
 //
 //	patch file --parse--> Mutant --apply--> patched copies --go build -overlay--> binary
 //	                                                                                 |
@@ -16,10 +16,12 @@
 // Four or more mutants that change only the bodies of functions share one build, of a copy of the
 // module in which the environment selects the mutant (switched.go).
 //
-// The folder bugs has a patch for each past bug of this project. With -tests-only, the command runs
-// the tests that the patches name and no sweeps; -v prints how they fail. With -check, it only
-// verifies that the patches apply and type-check, that their tests exist, and that each past bug has a
-// probe. go run ./internal/tools/coverage -bugs counts the runs in which those probes fire.
+// The folder patches has the rules of the database, bugs has a patch for each past bug of this project,
+// and upgrades has the mutants that fail only beside an older build. -list prints the mutants of a folder.
+//
+// With -tests-only, the command runs the tests that the patches name and no sweeps; -v prints how they
+// fail. With -check, it only verifies that the patches apply and type-check, that their tests exist, and
+// that each past bug has a probe.
 //
 // A catch counts only if the same seed, or test, passes without the patch. A control removes
 // no safety rule, and must not be flagged by any safety check.
@@ -44,6 +46,7 @@
 //	harms: clients                   (only for past bugs: clients, operations or checks)
 //	probe: db/a/b.go:Serve: if stale (where the rule decides, if the diff does not show it; any number)
 //	scenarios: leases, register      (optional in db; all: as for simulate)
+//	caught-in: leases                (written by -record)
 //	checks: linearizable             (expected to notice; none: any may)
 //	tests: ./db/sql/row -run TestX   (expected to fail; any number, with or without scenarios)
 //	control: true                    (only for controls)
@@ -57,24 +60,52 @@
 // For a patch of db, the coverage table (internal/tools/coverage/table) chooses scenarios that execute
 // the branches in which the removed rule decides. Package internal/tools/coverage/decision derives them
 // from the diff, and describes the line "probe". The first use measures the table, which takes some
-// minutes. It prefers the scenarios that have caught other mutants nearby, according to the README.md
-// in the folders patches and bugs. The more promising a scenario is, the more of -budget it gets.
+// minutes. It prefers the scenarios that have caught other mutants nearby, according to the lines
+// "caught-in" in the folders patches and bugs. The more promising a scenario is, the more of -budget it gets.
 //
 // The scenarios of the header are swept too, each as long as the table's best, so that a known catch does
 // not depend on the table's sample. -choose coverage or -choose patch uses only one of the two sources.
 // Other patches, and -explain, -search and -from, use the header alone. The patches in
-// the folder upgrades fail only beside an older build, and need -from.
+// the folder upgrades need -from b116aa99.
 //
-// In a table, "runs" counts the runs until a check failed, with their processor time. "More than N"
-// means that N runs did not catch the mutant, and "-" that it was not swept. "Scenario" made the
-// catch; "?" means that the row's measurement did not record it. "Commit" is that of the measurement,
-// with "+" for uncommitted changes. Once the code differs from it, -table marks a miss as not measured.
+// In the printed table, "runs" counts the runs until a check failed, and "scenario" made the catch.
+// -record writes that scenario into the patch.
 //
 //	go run ./internal/tools/mutants -contributions -dir internal/tools/mutants/patches,internal/tools/mutants/bugs,internal/tools/mutants/upgrades
 //
 // prints each scenario's cost, the statements that only it executes, and the mutants that only it is
 // known to catch. A mutant without a recorded catch is possible for each scenario that it names.
 // scenarios/runner/catalog.go lists the scenarios that -scenario all leaves out on this evidence.
+//
+// # Past bugs
+//
+// The line "harms" says what a bug harmed. For clients, that is wrong results, lost data, needless errors,
+// stalls or crashes. A bug of operations wastes work or delays repairs. One of checks is in a check, a
+// workload or the simulator, so its sweeps can only notice a false alarm. The lines "harms" and "probe"
+// are model-labelled.
+//
+// A hash of their names divides the bugs that harm clients for -only first-half and -only second-half.
+// The faults and checks were developed with knowledge of both halves, and most recorded catches are in
+// scenarios that were chosen by hand. So only new bugs can show what sweeps find at the first try.
+//
+// A sweep can find a bug again only if its fix decides something in some run. The probe of a bug marks
+// that place. For example, if the patch removes an if, the probe fires when its condition is true.
+//
+//	go run ./internal/tools/coverage -bugs -seeds 1-11
+//
+// sweeps -scenario all with these probes, and lists those that never fired. Each shows a situation that
+// no scenario draws: add the missing dimension to a generator, and not the statement that found the bug.
+// A probe that fires does not show that a check would notice the bug. One of the kind "statement" is the
+// weakest evidence, since a statement can execute without any effect.
+//
+// Most probes follow from the diff. If one is missing or wrong, name the place in the header:
+//
+//	probe: db/store/snapshot.go:snapshots.stream: if err := f.send( when id != p.nextID
+//	probe: "rule: cached first range replaced from gossip"
+//	probe: none: only simulate check has the flag -anomalies
+//
+// The first fires if the expression after "when" is true before that statement. The second names an
+// env.Probe. The third says why no run of all can reach the code.
 //
 // # Automatic mutants
 //

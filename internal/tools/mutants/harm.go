@@ -33,15 +33,6 @@ func (h harm) group() string {
 	return "bugs that harm " + string(h)
 }
 
-// tableHead returns the first line of the table that lists the mutants with this harm.
-func (h harm) tableHead() string {
-	subject := "mutant"
-	if h != "" {
-		subject = "bug that harms " + string(h)
-	}
-	return "| " + subject + " | rule removed | noticed by | runs | scenario | commit |"
-}
-
 // The names of halves in -only. They divide the bugs that harm clients, or the mutants of -recheck.
 const firstHalf, secondHalf = "first-half", "second-half"
 

@@ -1,9 +1,6 @@
 package main
 
 import (
-	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -32,7 +29,7 @@ func TestHalvesHoldTheBugsThatHarmClients(t *testing.T) {
 	}
 }
 
-func TestEachHarmHasItsTableAndSummary(t *testing.T) {
+func TestEachHarmHasItsSummary(t *testing.T) {
 	caught := []Block{{First: &Outcome{}, CPU: time.Second}}
 	scores := []Score{
 		{Mutant: Mutant{ID: "a", Harms: harmsChecks}, Blocks: caught},
@@ -43,25 +40,5 @@ func TestEachHarmHasItsTableAndSummary(t *testing.T) {
 	printMedianCost(&summary, scores)
 	if !strings.Contains(summary.String(), "1 of 2 bugs that harm clients") {
 		t.Errorf("summary: %q", summary.String())
-	}
-
-	// The row of a is in the wrong table, as after a change of its label.
-	doc := filepath.Join(t.TempDir(), "README.md")
-	if err := writeFile(doc, []byte(harmsClients.tableHead()+"\n|-|\n| a | old |\n\n"+harmsChecks.tableHead()+"\n|-|\n")); err != nil {
-		t.Fatal(err)
-	}
-	if err := UpdateTable(doc, "?", scores); err != nil {
-		t.Fatal(err)
-	}
-	text, err := os.ReadFile(doc)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var got []string
-	for line := range strings.Lines(string(text)) {
-		got = append(got, rowID(line))
-	}
-	if want := []string{"bug that harms clients", "-", "b", "c", "", "bug that harms checks", "-", "a"}; !slices.Equal(got, want) {
-		t.Errorf("first cells are %q, want %q", got, want)
 	}
 }

@@ -48,7 +48,8 @@ func run(args []string, stdout, stderr io.Writer) int {
 	f.StringVar(&c.Out, "out", "", "where results are kept (default simulate-out/mutants in the module)")
 	f.BoolVar(&c.CheckOnly, "check", false, "only verify that every patch applies and type-checks, that its tests exist, and that a past bug has a probe")
 	f.BoolVar(&explain, "explain", false, "measure how well simulate -explain leads to twelve mutants, or to those of -only; -timeout is its budget")
-	f.StringVar(&c.Table, "table", "", "write the measured rows into this `document`, such as the README.md beside the patches")
+	f.BoolVar(&c.Record, "record", false, "write the scenarios that catch each mutant into its patch")
+	f.BoolVar(&c.List, "list", false, "only print the mutants with their rules and recorded catches")
 	f.BoolVar(&verbose, "v", false, "print the result of each block and the output of failing tests on stderr")
 	f.BoolVar(&c.Search, "search", false, "compare the processor time to detection with and without simulate -search, in -blocks searches of at most -seeds each and one sweep of at most -budget")
 	f.BoolVar(&c.Recheck, "recheck", false, "measure simulate keep and recheck; -only also takes first-half and second-half; -timeout is the budget of keep")
@@ -111,6 +112,8 @@ func (c *Config) prepare(f *flag.FlagSet, auto bool) (err error) {
 		switch name := given.Name; {
 		case c.Contributions && !slices.Contains([]string{"contributions", "dir", "C", "jobs"}, name):
 			err = fmt.Errorf("-%s cannot be combined with -contributions", name)
+		case c.List && !slices.Contains([]string{"list", "dir", "only"}, name):
+			err = fmt.Errorf("-%s cannot be combined with -list", name)
 		case c.Choice != "" && slices.Contains([]string{"auto", "explain", "search", "from", "pkg", "tests-only"}, name):
 			err = fmt.Errorf("-%s cannot be combined with -choose", name)
 		case !auto && slices.Contains([]string{"package", "tests", "scenario", "sample", "seed", "conditions"}, name):
@@ -119,11 +122,11 @@ func (c *Config) prepare(f *flag.FlagSet, auto bool) (err error) {
 			err = errors.New("-diff needs -auto -conditions")
 		case c.Conditions && slices.Contains([]string{"scenario", "seeds", "jobs", "shard", "pkg", "from", "out"}, name):
 			err = fmt.Errorf("-%s cannot be combined with -conditions", name)
-		case c.Recheck && slices.Contains([]string{"auto", "explain", "search", "check", "table", "tests-only", "blocks", "shard", "from"}, name):
+		case c.Recheck && slices.Contains([]string{"auto", "explain", "search", "check", "record", "tests-only", "blocks", "shard", "from"}, name):
 			err = fmt.Errorf("-%s cannot be combined with -recheck", name)
 		case c.From != "" && (name == "explain" || name == "search"):
 			err = fmt.Errorf("-%s cannot be combined with -from", name)
-		case auto && slices.Contains([]string{"dir", "sweeps-only", "tests-only", "blocks", "check", "explain", "table", "search"}, name):
+		case auto && slices.Contains([]string{"dir", "sweeps-only", "tests-only", "blocks", "check", "explain", "record", "list", "search"}, name):
 			err = fmt.Errorf("-%s cannot be combined with -auto", name)
 		}
 	})
@@ -138,8 +141,8 @@ func (c *Config) prepare(f *flag.FlagSet, auto bool) (err error) {
 		return errors.New("-sample is not negative")
 	case auto && !c.Conditions && (c.Sample < 1 || len(c.Scenarios) == 0):
 		return errors.New("-auto needs a -sample of at least 1, and at least one scenario")
-	case c.CheckOnly && c.Table != "":
-		return errors.New("-check measures nothing for -table: leave one of them out")
+	case c.CheckOnly && c.Record:
+		return errors.New("-check measures nothing for -record: leave one of them out")
 	case c.Seeds < 1 || c.Blocks < 1 || c.Jobs < 0 || c.Budget < 0:
 		return errors.New("-seeds and -blocks are at least 1, and -jobs and -budget are not negative")
 	}
@@ -186,12 +189,14 @@ func measurePatches(c Config, dir, only string, explain bool, stdout io.Writer) 
 	switch {
 	case err != nil:
 		return 0, err
-	case c.TestsOnly && (c.SweepsOnly || explain || c.Search || c.Table != "" || c.Jobs == 0):
-		return 0, errors.New("-tests-only cannot be combined with -sweeps-only, -explain, -search, -table or -jobs 0")
+	case c.List:
+		return 0, listMutants(stdout, mutants)
+	case c.TestsOnly && (c.SweepsOnly || explain || c.Search || c.Record || c.Jobs == 0):
+		return 0, errors.New("-tests-only cannot be combined with -sweeps-only, -explain, -search, -record or -jobs 0")
 	case len(mutants) == 0:
 		return 0, errors.New("no patch is left to measure: -tests-only needs one that names tests, and -sweeps-only one that names scenarios")
-	case c.Search && (explain || c.CheckOnly || c.Table != "" || c.Shards > 0 || c.Jobs == 0 || c.Budget == 0):
-		return 0, errors.New("-search needs a -budget, and cannot be combined with -explain, -check, -table, -shard or -jobs 0")
+	case c.Search && (explain || c.CheckOnly || c.Record || c.Shards > 0 || c.Jobs == 0 || c.Budget == 0):
+		return 0, errors.New("-search needs a -budget, and cannot be combined with -explain, -check, -record, -shard or -jobs 0")
 	case c.Recheck && c.Jobs == 0:
 		return 0, errors.New("-recheck needs at least one job")
 	case c.Recheck:
@@ -200,8 +205,8 @@ func measurePatches(c Config, dir, only string, explain bool, stdout io.Writer) 
 		return measureSearch(c, withoutTests(mutants), stdout)
 	case !explain:
 		return measureAll(c, mutants, stdout)
-	case c.CheckOnly || c.Table != "" || c.Shards > 0 || c.Blocks > 1 || c.Jobs == 0 || c.Budget > 0:
-		return 0, errors.New("-explain cannot be combined with -check, -table, -shard, -blocks, -budget or -jobs 0")
+	case c.CheckOnly || c.Record || c.Shards > 0 || c.Blocks > 1 || c.Jobs == 0 || c.Budget > 0:
+		return 0, errors.New("-explain cannot be combined with -check, -record, -shard, -blocks, -budget or -jobs 0")
 	case only == "":
 		return measureExplain(c, dir, nil, stdout)
 	}
@@ -250,12 +255,8 @@ func withoutSweeps(mutants []Mutant) (tested []Mutant) {
 	return tested
 }
 
-// measureAll measures the mutants, prints their scores, and writes them into the document of -table.
+// measureAll measures the mutants and prints their scores. With -record, it updates their patches.
 func measureAll(c Config, mutants []Mutant, stdout io.Writer) (int, error) {
-	commit := ""
-	if c.Table != "" {
-		commit = checkout(c.Root).label() // before the sweeps, which may take hours
-	}
 	lab, err := NewLab(c)
 	if err != nil {
 		return 0, err
@@ -286,8 +287,8 @@ func measureAll(c Config, mutants []Mutant, stdout io.Writer) (int, error) {
 			code = max(code, 1)
 		}
 	}
-	if err := PrintTable(stdout, scores); err != nil || c.Table == "" {
+	if err := PrintTable(stdout, scores); err != nil || !c.Record {
 		return code, err
 	}
-	return code, UpdateTable(c.Table, commit, scores)
+	return code, recordCatches(scores)
 }

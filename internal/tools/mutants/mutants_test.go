@@ -229,7 +229,7 @@ func TestUsage(t *testing.T) {
 	if code, out, _ := l.run("-only", "b"); code != 0 || strings.Contains(out, "\nA ") || !strings.Contains(out, "\nB ") {
 		t.Errorf("-only: exit code %d\n%s", code, out)
 	}
-	for _, args := range [][]string{{"-only", "C"}, {"-seeds", "0"}, {"stray"}, {"-nonsense"}, {"-check", "-table", "x"}, {"-dir", t.TempDir()}, {"-dir", ""}} {
+	for _, args := range [][]string{{"-only", "C"}, {"-seeds", "0"}, {"stray"}, {"-nonsense"}, {"-check", "-record"}, {"-list"}, {"-dir", t.TempDir()}, {"-dir", ""}} {
 		if code, _, errs := l.run(args...); code != 2 || errs == "" {
 			t.Errorf("%v: exit code %d, %q", args, code, errs)
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -18,6 +19,7 @@ type Mutant struct {
 	ID, Rule  string
 	Harms     harm
 	Scenarios []string // swept in turn, seed by seed; "all": those of the binary
+	CaughtIn  []string // the scenarios of the last recorded catch
 	Checks    []string // those expected to notice; empty: any
 	Tests     []TestRun
 	Control   bool // removes no safety rule
@@ -58,98 +60,94 @@ func ReadMutants(dir string) ([]Mutant, error) {
 	return out, nil
 }
 
-// parser adds the header of a mutant to the syntax of a patch.
-type parser struct{ *patch.Parser }
-
-// ParseMutant reads one patch file. Errors name the file and line.
-func ParseMutant(file, text string) (Mutant, error) {
-	p := &parser{patch.NewParser(file, text)}
-	m := Mutant{File: file}
-	if err := p.header(&m); err != nil {
+// ParseMutant reads one patch file. Errors name the file, and the line or the hunk.
+func ParseMutant(file, text string) (m Mutant, err error) {
+	m.File = file
+	if err := m.parseHeader(text); err != nil {
 		return m, err
 	}
-	for p.At < len(p.Lines) {
-		line := p.Lines[p.At]
-		switch {
-		case strings.HasPrefix(line, "--- "):
-			files, err := p.AppendFile(m.Files, false)
-			if err != nil {
-				return m, err
-			}
-			m.Files = files
-		case strings.TrimSpace(line) == "", strings.HasPrefix(line, "diff "), strings.HasPrefix(line, "index "):
-			p.At++
-		default:
-			return m, p.Errorf("%q is no part of a change to an existing file; files cannot be created, deleted, renamed or binary", strings.TrimSpace(line))
-		}
+	if m.Files, err = patch.Parse(file, text); err != nil {
+		return m, err
 	}
-	if len(m.Files) == 0 {
-		return m, p.Errorf("no diff follows the header")
+	// Parse leaves out a file without hunks, such as a binary one.
+	changesNames := slices.ContainsFunc(m.Files, func(d patch.FileDiff) bool { return d.OldName != d.Name })
+	if changesNames || strings.Count(text, "\ndiff ") > len(m.Files) {
+		return m, fmt.Errorf("%s: files cannot be created, deleted, renamed or binary", file)
 	}
-	if len(m.Scenarios) == 0 && len(m.Tests) == 0 && !m.changesDatabase() {
+	switch {
+	case len(m.Files) == 0:
+		return m, fmt.Errorf("%s: no diff follows the header", file)
+	case len(m.Scenarios) == 0 && len(m.Tests) == 0 && !m.changesDatabase():
 		return m, fmt.Errorf("%s: the header names no scenarios to sweep, nor tests, and the coverage table chooses scenarios only for db", file)
 	}
 	return m, nil
 }
 
-func (p *parser) header(m *Mutant) error {
-	for ; p.At < len(p.Lines); p.At++ {
-		line := strings.TrimSpace(p.Lines[p.At])
-		if line == "" || strings.HasPrefix(line, "diff ") || strings.HasPrefix(line, "--- ") {
+// splitHeader returns the lines of a patch file's header, with their line ends, and the remaining text.
+func splitHeader(text string) (header []string, rest string) {
+	rest = text
+	for line := range strings.Lines(text) {
+		if strings.TrimSpace(line) == "" || strings.HasPrefix(line, "diff ") || strings.HasPrefix(line, "--- ") {
 			break
 		}
-		key, value, ok := strings.Cut(line, ":")
-		if !ok {
-			return p.Errorf("the header has lines \"key: value\" and ends with a blank line; this is %q", line)
-		}
-		if err := p.field(m, key, strings.TrimSpace(value)); err != nil {
-			return err
+		header, rest = append(header, line), rest[len(line):]
+	}
+	return header, rest
+}
+
+func (m *Mutant) parseHeader(text string) error {
+	header, _ := splitHeader(text)
+	for i, line := range header {
+		if err := m.setField(strings.TrimSpace(line)); err != nil {
+			return fmt.Errorf("%s:%d: %w", m.File, i+1, err)
 		}
 	}
 	switch {
 	case m.ID == "":
-		return p.Errorf("the header has no id")
+		return fmt.Errorf("%s: the header has no id", m.File)
 	case m.Rule == "":
-		return p.Errorf("the header has no rule: say what the patch removes")
+		return fmt.Errorf("%s: the header has no rule: say what the patch removes", m.File)
 	case m.Control && len(m.Tests) > 0:
-		return p.Errorf("a control has no tests: what removes no safety rule may change what a test expects")
+		return fmt.Errorf("%s: a control has no tests: what removes no safety rule may change what a test expects", m.File)
 	}
 	return nil
 }
 
-// field stores one line of the header in m.
-func (p *parser) field(m *Mutant, key, value string) error {
+// setField stores one line of the header in m.
+func (m *Mutant) setField(line string) (err error) {
+	key, value, ok := strings.Cut(line, ":")
+	if !ok {
+		return fmt.Errorf("the header has lines \"key: value\" and ends with a blank line; this is %q", line)
+	}
+	value = strings.TrimSpace(value)
 	switch key {
 	case "id":
 		m.ID = value
 	case "rule":
 		m.Rule = value
 	case "harms":
-		if err := m.Harms.set(value); err != nil {
-			return p.Errorf("%v", err)
-		}
+		return m.Harms.set(value)
 	case "probe":
-		if err := m.Probe.Add(value); err != nil {
-			return p.Errorf("%v", err)
-		}
+		return m.Probe.Add(value)
 	case "scenarios":
 		m.Scenarios = fields(value)
+	case "caught-in":
+		m.CaughtIn = fields(value)
 	case "checks":
 		m.Checks = fields(value)
 	case "tests":
 		r, err := parseTestRun(value)
 		if err != nil {
-			return p.Errorf("%v", err)
+			return err
 		}
 		m.Tests = append(m.Tests, r)
 	case "control":
-		var err error
 		if m.Control, err = strconv.ParseBool(value); err != nil {
-			return p.Errorf("control is true or false, not %q", value)
+			return fmt.Errorf("control is true or false, not %q", value)
 		}
 	case "note":
 	default:
-		return p.Errorf("unknown key %q; known are id, rule, harms, probe, scenarios, checks, tests, control and note", key)
+		return fmt.Errorf("unknown key %q; known are id, rule, harms, probe, scenarios, caught-in, checks, tests, control and note", key)
 	}
 	return nil
 }

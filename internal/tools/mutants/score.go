@@ -30,7 +30,8 @@ type Config struct {
 	Search        bool           // compare -search with fresh seeds
 	SweepsOnly    bool           // run no tests; with Recheck, stop after the sweep
 	Recheck       bool           // measure keep and recheck
-	Table         string         // document whose table is brought up to date; empty: none
+	Record        bool           // write the catches into the patches
+	List          bool           // only print the headers
 	Choice        scenarioChoice // of the scenarios to sweep
 	Contributions bool           // report what each scenario adds to the others
 	Log           io.Writer      // for renewals of the coverage table

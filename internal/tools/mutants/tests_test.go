@@ -1,8 +1,6 @@
 package main
 
 import (
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -92,32 +90,22 @@ func TestSlowTests(t *testing.T) {
 	}
 }
 
-// -table replaces the rows of what was measured, and leaves the others.
-func TestTable(t *testing.T) {
+// -record replaces the catches of the mutants that were swept, and -list prints them.
+func TestRecordAndList(t *testing.T) {
 	soak.Slow(t)
-	doc := filepath.Join(t.TempDir(), "doc.md")
-	write := func(s string) {
-		if err := os.WriteFile(doc, []byte(s), 0o666); err != nil {
-			t.Fatal(err)
-		}
-	}
-	head := "# Title\n\n" + harm("").tableHead() + "\n|---|---|---|---|---|\n"
-	write(head + "| A | old | old | 7 |\n| D | other | other | 8 |\n\nText\n")
-	l := newLab(t, change("A", swept, "Safe", "if seed == 3 { return false }"),
-		change("C", "tests: ./rules -run Safe", "Safe", "return false"),
-		change("B", "scenarios: calm, busy", "Live", "_ = 0"),
-		change("E", swept+"\ncontrol: true", "Live", "return false"))
-	if code, out, errs := l.run("-seeds", "4", "-table", doc); code != 1 {
+	l := newLab(t, change("A", swept+"\ncaught-in: old", "Safe", "if seed == 3 { return false }"),
+		change("B", "scenarios: calm, busy\ncaught-in: old", "Live", "_ = 0"),
+		change("C", "tests: ./rules -run Safe\ncaught-in: old", "Safe", "return false"))
+	if code, out, errs := l.run("-seeds", "4", "-record"); code != 1 {
 		t.Fatalf("exit code %d\n%s%s", code, out, errs)
 	}
-	got, err := os.ReadFile(doc)
-	want := head + "| A | made up Safe | linearizable | 3 | busy | ? |\n| B | made up Live | nothing at this commit | more than 8 | - | ? |\n" +
-		"| C | made up Safe | `TestSafe` in `rules` | - | - | ? |\n| D | other | other | 8 |\n| E | made up Live | nothing: a control | more than 4 | - | ? |\n\nText\n"
-	if err != nil || string(got) != want {
-		t.Errorf("%v\n%s\nwant\n%s", err, got, want)
-	}
-	write("# Title\n")
-	if code, _, errs := l.run("-only", "C", "-table", doc); code != 2 || !strings.Contains(errs, "has no table that begins with") {
-		t.Errorf("exit code %d, %q", code, errs)
+	const want = `id  harms  caught in  rule removed
+A   -      busy       made up Safe
+B   -      -          made up Live
+C   -      old        made up Safe
+`
+	var got strings.Builder
+	if code := run([]string{"-dir", l.dir, "-list"}, &got, &got); code != 0 || got.String() != want {
+		t.Errorf("exit code %d\n%s\nwant\n%s", code, &got, want)
 	}
 }

@@ -22,13 +22,13 @@ func (d FileDiff) Apply(patch, text string) (changed string, notes []string, err
 	for i, h := range d.Hunks {
 		place, err := h.locate(lines, done)
 		if err != nil {
-			return "", nil, fmt.Errorf("%s: hunk %d (%s:%d) does not apply: %w", d.Name, i+1, patch, h.Line, err)
+			return "", nil, fmt.Errorf("%s: hunk %d of %s does not apply: %w", d.Name, i+1, patch, err)
 		}
 		if place.moved != 0 {
-			notes = append(notes, fmt.Sprintf("%s: hunk %d (%s:%d) applied %+d lines off, at line %d", d.Name, i+1, patch, h.Line, place.moved, place.at+1))
+			notes = append(notes, fmt.Sprintf("%s: hunk %d of %s applied %+d lines off, at line %d", d.Name, i+1, patch, place.moved, place.at+1))
 		}
 		if place.reworded {
-			notes = append(notes, fmt.Sprintf("%s: hunk %d (%s:%d) applied at line %d, where a comment has other words", d.Name, i+1, patch, h.Line, place.at+1))
+			notes = append(notes, fmt.Sprintf("%s: hunk %d of %s applied at line %d, where a comment has other words", d.Name, i+1, patch, place.at+1))
 		}
 		out = append(append(out, lines[done:place.at]...), place.changed...)
 		done = place.end

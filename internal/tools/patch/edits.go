@@ -21,7 +21,7 @@ func (d FileDiff) Reverse() FileDiff {
 	r := FileDiff{OldName: d.Name, Name: d.OldName}
 	growth := 0
 	for _, h := range d.Hunks {
-		undo := Hunk{Line: h.Line, Start: h.expected() + growth + min(len(h.New), 1), Old: h.New, New: h.Old}
+		undo := Hunk{Start: h.expected() + growth + min(len(h.New), 1), Old: h.New, New: h.Old}
 		for _, p := range h.Context {
 			undo.Context = append(undo.Context, Pair{p.New, p.Old})
 		}

@@ -54,8 +54,6 @@ func TestOpen(t *testing.T) {
 		{"store/20260610/history.txt.zst", packed(t, "0\t:invoke\t:write\t3\n", byZstd), ".", "store/latest/history.txt.zst"},
 		{"store/20260610/jepsen.log", "\ufeffINFO jepsen.util: 0\t:invoke\t:write\t3\r\n", "store", "store/latest/jepsen.log"},
 		{"a.edn", utf16, "a.edn", "a.edn"},
-		{"a.edn", strings.ReplaceAll(oneWrite, "\n", "\r"), "a.edn", "a.edn"},
-		{"a.edn", utf16[2:], "a.edn", "a.edn"},
 		{"twice", packed(t, packed(t, oneWrite, byZstd), byGzip), "twice", "twice"},
 	} {
 		dir := t.TempDir()

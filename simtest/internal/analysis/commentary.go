@@ -1,14 +1,17 @@
 package analysis
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
+	"github.com/yuin/goldmark/ast"
+
+	"simulacrum/internal/base/textfile"
 	"simulacrum/simtest/run"
 )
 
@@ -57,39 +60,41 @@ func (c *Commentary) Read(file string) error {
 	case len(data) > maxCommentaryBytes:
 		return &run.UsageError{File: file, What: fmt.Sprintf("the text is longer than %d KiB", maxCommentaryBytes>>10), Remedy: "shorten it, and link to the rest"}
 	}
-	return c.parse(file, string(data))
+	return c.parse(file, data)
 }
 
-func (c *Commentary) parse(file, text string) error {
-	mistake := func(line int, what, remedy string) error {
-		return &run.UsageError{File: file, Line: line, What: what, Remedy: remedy}
+// parse adds the subject and the sections of a file's contents.
+func (c *Commentary) parse(file string, raw []byte) error {
+	text, err := textfile.DecodeValid(raw)
+	if e, ok := errors.AsType[*textfile.Error](err); ok {
+		return &run.UsageError{File: file, Line: e.Line, What: e.What, Remedy: e.Remedy}
+	} else if err != nil {
+		return err
 	}
-	var p blockParser
-	target, number := &c.Background, 0
-	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
-		number++
-		line = strings.TrimRight(line, " \t\r\n")
-		if !utf8.ValidString(line) || strings.ContainsRune(line, 0) {
-			return mistake(number, "the line is not UTF-8", "save the file as UTF-8")
-		}
-		subject, isSubject := strings.CutPrefix(line, "# ")
-		heading, isHeading := strings.CutPrefix(line, "## ")
+	// A block of code without an end takes in all that follows, and so also this last heading.
+	source := []byte(text + "\n#\n")
+	mistake := func(at ast.Node, what, remedy string) error {
+		return &run.UsageError{File: file, Line: 1 + bytes.Count(source[:at.Pos()], []byte("\n")), What: what, Remedy: remedy}
+	}
+	root := parseMarkdown(source)
+	last := root.LastChild()
+	if last.Kind() != ast.KindHeading {
+		return mistake(last, "the block of code has no end", "end it with the fence that begins it")
+	}
+	target := &c.Background
+	for node := root.FirstChild(); node != last; node = node.NextSibling() {
+		heading, _ := node.(*ast.Heading)
 		switch {
-		case p.fence != "" || !isSubject && !isHeading:
-			p.addLine(line, number)
-		case isSubject && c.Subject != "":
-			return mistake(number, "the system has a name already", "keep one line with #, and begin the text on a finding with ## and its title")
-		case isSubject:
-			c.Subject = strings.TrimSpace(subject)
+		case heading == nil || heading.Level > 2:
+			*target = append(*target, textOf(node, source)...)
+		case heading.Level == 2:
+			target = c.section(string(heading.Lines().Value(source)))
+		case c.Subject != "":
+			return mistake(node, "the system has a name already", "keep one line with #, and begin the text on a finding with ## and its title")
 		default:
-			*target = append(*target, p.take()...)
-			target = c.section(strings.TrimSpace(heading))
+			c.Subject = string(heading.Lines().Value(source))
 		}
 	}
-	if p.fence != "" {
-		return mistake(p.fenceLine, "the block of code has no end", "end it with a line "+p.fence)
-	}
-	*target = append(*target, p.take()...)
 	return nil
 }
 

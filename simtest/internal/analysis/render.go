@@ -32,7 +32,7 @@ type page struct {
 // HTML returns the document as one page, which has no script and loads nothing.
 func (d *Document) HTML() ([]byte, error) {
 	t, err := template.New("analysis").Funcs(template.FuncMap{
-		"number": number[int], "number64": number[int64], "counted": counted, "list": list, "shorten": shorten, "method": guarantee.Method, "spans": spansOf,
+		"number": number[int], "number64": number[int64], "counted": counted, "list": list, "shorten": shorten, "method": guarantee.Method,
 		"ordinal": func(i int) int { return i + 1 },
 		"percent": func(part, whole int) int { return 100 * part / whole },
 	}).Parse(pageHTML)

@@ -1,8 +1,13 @@
 package analysis
 
 import (
-	"regexp"
+	"slices"
 	"strings"
+
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/parser"
+	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/util"
 
 	"simulacrum/simtest/cli/output"
 )
@@ -10,151 +15,147 @@ import (
 // Text is the part of Markdown that an author may use: paragraphs, lists, headings, blocks of code,
 // and within a line code, emphasis and links to the web. All else, such as HTML, stays text. Both
 // forms of the document are written from this tree, so neither passes the author's markup on.
-type Text []block
+type Text []element
 
-type blockKind int
-
-const (
-	paragraph blockKind = iota
-	heading
-	bullets
-	numbers
-	code
-)
-
-// block has one item, unless it is a list.
-type block struct {
-	kind  blockKind
-	Items []string
+// element is named after its element of HTML. Plain text has no Tag.
+type element struct {
+	Tag      string
+	Content  string // of plain text and of code
+	URL      string
+	Children Text
 }
 
-// Tag returns the block's element of HTML.
-func (b block) Tag() string {
-	return [...]string{paragraph: "p", heading: "h4", bullets: "ul", numbers: "ol", code: "pre"}[b.kind]
+// parseMarkdown returns the tree of a text. The parser knows only the syntax that Text allows.
+func parseMarkdown(source []byte) ast.Node {
+	return parser.NewParser(
+		parser.WithBlockParsers(
+			util.Prioritized(parser.NewListParser(), 1), util.Prioritized(parser.NewListItemParser(), 2),
+			util.Prioritized(parser.NewATXHeadingParser(), 3), util.Prioritized(parser.NewFencedCodeBlockParser(), 4),
+			// Without this parser, an indented line after an empty one would be dropped.
+			util.Prioritized(parser.NewCodeBlockParser(), 5), util.Prioritized(parser.NewParagraphParser(), 6),
+		),
+		parser.WithInlineParsers(
+			util.Prioritized(parser.NewCodeSpanParser(), 1), util.Prioritized(parser.NewLinkParser(), 2),
+			util.Prioritized(parser.NewEmphasisParser(), 3),
+		),
+	).Parse(text.NewReader(source))
 }
 
-var (
-	fenceStart = regexp.MustCompile("^(```+|~~~+)[^`]*$")
-	lineStart  = regexp.MustCompile(`^(?:(#{3,6})|([-*+])|(\d{1,9}[.)])) +`)
-)
-
-// blockParser divides lines into blocks.
-type blockParser struct {
-	text      Text
-	continues bool   // a line without a marker belongs to the last item
-	fence     string // that ends the open block of code, or ""
-	fenceLine int
-}
-
-func (p *blockParser) addLine(line string, number int) {
-	trimmed := strings.TrimSpace(line)
-	start := lineStart.FindStringSubmatch(trimmed)
-	switch {
-	case p.fence != "" && strings.HasPrefix(trimmed, p.fence) && strings.Trim(trimmed, p.fence[:1]) == "":
-		p.fence = ""
-	case p.fence != "":
-		p.extend(line + "\n")
-	case trimmed == "":
-		p.continues = false
-	case fenceStart.MatchString(trimmed):
-		p.fence, p.fenceLine = fenceStart.FindStringSubmatch(trimmed)[1], number
-		p.begin(code, "")
-	case start != nil && start[1] != "":
-		p.begin(heading, trimmed[len(start[0]):])
-	case start != nil && start[2] != "":
-		p.begin(bullets, trimmed[len(start[0]):])
-	case start != nil:
-		p.begin(numbers, trimmed[len(start[0]):])
-	case p.continues:
-		p.extend(" " + trimmed)
-	default:
-		p.begin(paragraph, trimmed)
+// textOf converts a node of parseMarkdown.
+func textOf(node ast.Node, source []byte) Text {
+	var children Text
+	for child := node.FirstChild(); child != nil; child = child.NextSibling() {
+		children = append(children, textOf(child, source)...)
 	}
-}
-
-// begin starts a block, or the next item of a list.
-func (p *blockParser) begin(kind blockKind, item string) {
-	p.continues = kind != heading && kind != code
-	isItem := kind == bullets || kind == numbers
-	if last := len(p.text) - 1; isItem && last >= 0 && p.text[last].kind == kind {
-		p.text[last].Items = append(p.text[last].Items, item)
-		return
+	tagged := func(tag string) Text { return Text{{Tag: tag, Children: children}} }
+	asWritten := func(opening string, target []byte) Text {
+		return slices.Concat(Text{{Content: opening}}, children, Text{{Content: "](" + string(target) + ")"}})
 	}
-	p.text = append(p.text, block{kind, []string{item}})
-}
-
-func (p *blockParser) extend(more string) {
-	items := p.text[len(p.text)-1].Items
-	items[len(items)-1] += more
-}
-
-// take returns the blocks so far, and starts again.
-func (p *blockParser) take() Text {
-	text := p.text
-	*p = blockParser{}
-	return text
-}
-
-// span is a part of a line. Tag is "code", "strong", "em", "a", or "" for plain text.
-type span struct{ Tag, Text, URL string }
-
-var (
-	inline     = regexp.MustCompile("`([^`]+)`" + `|\*\*([^*\s](?:[^*]*[^*\s])?)\*\*|\*([^*\s](?:[^*]*[^*\s])?)\*|\[([^\[\]]+)\]\((https?://[^\s()<>\\]+)\)|\\([[:punct:]])`)
-	inlineTags = [...]string{1: "code", 2: "strong", 3: "em", 4: "a", 6: ""} // by group
-)
-
-func spansOf(line string) (all []span) {
-	done := 0
-	for _, m := range inline.FindAllStringSubmatchIndex(line, -1) {
-		group := 1
-		for m[2*group] < 0 {
-			group++
+	switch n := node.(type) {
+	case *ast.Paragraph:
+		return tagged("p")
+	case *ast.Heading:
+		return tagged("h4")
+	case *ast.List:
+		if n.IsOrdered() {
+			return tagged("ol")
 		}
-		s := span{Tag: inlineTags[group], Text: line[m[2*group]:m[2*group+1]]}
-		if s.Tag == "a" {
-			s.URL = line[m[2*group+2]:m[2*group+3]]
+		return tagged("ul")
+	case *ast.ListItem:
+		return tagged("li")
+	case *ast.FencedCodeBlock, *ast.CodeBlock:
+		return Text{{Tag: "pre", Content: string(n.Lines().Value(source))}}
+	case *ast.Emphasis:
+		return tagged([...]string{1: "em", 2: "strong"}[n.Level])
+	case *ast.CodeSpan:
+		code := element{Tag: "code"}
+		for _, child := range children {
+			code.Content += child.Content
 		}
-		all = append(all, span{Text: line[done:m[0]]}, s)
-		done = m[1]
+		return Text{code}
+	case *ast.Link:
+		if url := unescape(n.Destination); strings.HasPrefix(url, "https://") || strings.HasPrefix(url, "http://") {
+			return Text{{Tag: "a", URL: url, Children: children}}
+		}
+		return asWritten("[", n.Destination)
+	case *ast.Image:
+		return asWritten("![", n.Destination)
+	case *ast.Text:
+		return Text{{Content: contentOf(n, source)}}
 	}
-	return append(all, span{Text: line[done:]})
+	return children
 }
+
+// contentOf returns the characters of a node, with a space for a line break.
+func contentOf(n *ast.Text, source []byte) string {
+	if n.IsRaw() {
+		return strings.ReplaceAll(string(n.Value(source)), "\n", " ")
+	}
+	content := unescape(n.Value(source))
+	if n.SoftLineBreak() || n.HardLineBreak() {
+		content += " "
+	}
+	return content
+}
+
+func unescape(escaped []byte) string { return string(util.UnescapePunctuations(escaped)) }
 
 // Markdown returns the text with a blank line before each block.
 func (t Text) Markdown() string {
 	var w strings.Builder
-	for _, b := range t {
-		w.WriteString("\n")
-		if b.kind == code {
-			fence := "```"
-			for strings.Contains(b.Items[0], fence) {
-				fence += "`"
-			}
-			w.WriteString(fence + "\n" + b.Items[0] + fence + "\n")
-			continue
-		}
-		for _, item := range b.Items {
-			w.WriteString([...]string{paragraph: "", heading: "##### ", bullets: "- ", numbers: "1. "}[b.kind])
-			for _, s := range spansOf(item) {
-				w.WriteString(s.markdown())
-			}
-			w.WriteString("\n")
-		}
+	for _, e := range t {
+		w.WriteString(e.markdown())
 	}
 	return w.String()
 }
 
-func (s span) markdown() string {
-	text := output.Markdown(s.Text)
-	switch s.Tag {
-	case "code":
-		return "`" + s.Text + "`"
-	case "strong":
-		return "**" + text + "**"
-	case "em":
-		return "*" + text + "*"
-	case "a":
-		return "[" + text + "](" + s.URL + ")"
+func (e element) markdown() string {
+	if e.Tag == "ul" || e.Tag == "ol" {
+		return e.listMarkdown()
 	}
-	return text
+	inner := e.Children.Markdown()
+	switch e.Tag {
+	case "p":
+		return "\n" + inner + "\n"
+	case "h4":
+		return "\n##### " + inner + "\n"
+	case "pre":
+		fence := fenceFor(e.Content, "```")
+		return "\n" + fence + "\n" + e.Content + fence + "\n"
+	case "code":
+		if fence := fenceFor(e.Content, "`"); fence != "`" {
+			return fence + " " + e.Content + " " + fence
+		}
+		return "`" + e.Content + "`"
+	case "strong":
+		return "**" + inner + "**"
+	case "em":
+		return "*" + inner + "*"
+	case "a":
+		return "[" + inner + "](" + linkTarget.Replace(e.URL) + ")"
+	}
+	return output.Markdown(e.Content)
+}
+
+// linkTarget encodes the characters that would end the address of a link.
+var linkTarget = strings.NewReplacer(" ", "%20", "\t", "%09", "(", "%28", ")", "%29", "<", "%3C", ">", "%3E", `\`, "%5C")
+
+func (e element) listMarkdown() string {
+	marker := map[string]string{"ul": "- ", "ol": "1. "}[e.Tag]
+	var w strings.Builder
+	w.WriteString("\n")
+	for _, item := range e.Children {
+		// Further lines belong to an item only if they are indented as far as its first.
+		lines := strings.Trim(item.Children.Markdown(), "\n")
+		w.WriteString(marker + strings.ReplaceAll(lines, "\n", "\n"+strings.Repeat(" ", len(marker))) + "\n")
+	}
+	return w.String()
+}
+
+// fenceFor lengthens a row of backticks until the code does not contain it.
+func fenceFor(code, fence string) string {
+	for strings.Contains(code, fence) {
+		fence += "`"
+	}
+	return fence
 }

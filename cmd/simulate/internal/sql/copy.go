@@ -1,7 +1,6 @@
 package sql
 
 import (
-	"bufio"
 	"io"
 	"os"
 	"regexp"
@@ -11,6 +10,7 @@ import (
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
+	"simulacrum/internal/base/textfile"
 )
 
 // copySink is a sink that takes part in COPY.
@@ -127,20 +127,10 @@ func (s *shell) copyCommand(arg string) {
 	}
 	out := &copySink{sink: sink{done: s.print, notice: s.notice}, out: f}
 	if direction == "FROM" {
-		out.in = fileReader{skipByteOrderMark(f)}
+		out.in = fileReader{textfile.NewReader(f)}
 	}
 	s.runWith(sql, out)
 	if err := f.Close(); err != nil {
 		s.complain("%v", err)
 	}
-}
-
-// skipByteOrderMark drops the UTF-8 byte order mark that some editors put at the start of a file.
-func skipByteOrderMark(r io.Reader) io.Reader {
-	const mark = "\ufeff"
-	b := bufio.NewReader(r)
-	if head, _ := b.Peek(len(mark)); string(head) == mark { // an error is returned again by Read
-		_, _ = b.Discard(len(mark))
-	}
-	return b
 }

@@ -30,7 +30,7 @@ COPY (SELECT s FROM t WHERE k = 3) TO STDOUT CSV;
 `
 	const wantRows = "1\tSELECT 1;\n2\t\\N\n3\ta,\"b\"\n4\tfour\n5\t\n6\tx\\ty\n"
 	wantOutput := []string{"COPY 2\n", "COPY 1\n", `relation "missing" does not exist`, "COPY 2\n", "COPY 1\n", "absent.csv: no such file", "COPY 6\n", `"a,""b"""` + "\n"}
-	for _, newline := range []string{"\n", "\r\n", "\r"} {
+	for _, newline := range []string{"\n", "\r\n"} {
 		dir := t.TempDir()
 		for name, text := range map[string]string{"a.sql": strings.ReplaceAll(script, "DIR", dir), "in.csv": "\ufeffk,s\n4,four\n5,\"\"\n"} {
 			if err := os.WriteFile(filepath.Join(dir, name), []byte(strings.ReplaceAll(text, "\n", newline)), 0o600); err != nil {

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/term"
+
 	"simulacrum/db/hlc"
 	"simulacrum/db/server"
 	"simulacrum/internal/sqlgen/repro"
@@ -180,18 +182,17 @@ func resolve(name string, nodes int, seed uint64) (*scenarios.Resolved, error) {
 // session runs a text, a file, standard input or a terminal.
 func session(c *output.Console, start func(*watchdog.Watchdog, *repro.Cluster) (*world, error), text, file string) (int, error) {
 	interactive := text == "" && file == "" && isTerminal(c.In)
+	var err error
 	if file != "" {
-		all, err := os.ReadFile(file)
-		if err != nil {
-			return 0, &run.UsageError{What: err.Error()}
-		}
-		text = string(all)
+		text, err = readScript(file)
 	} else if text == "" && !interactive {
-		all, err := io.ReadAll(c.In)
-		if err != nil {
-			return 0, err
+		var raw []byte
+		if raw, err = io.ReadAll(c.In); err == nil {
+			text, err = decodeScript("standard input", raw)
 		}
-		text = string(all)
+	}
+	if err != nil {
+		return 0, err
 	}
 	declared, text, err := repro.CutCluster(text)
 	if err != nil {
@@ -218,9 +219,5 @@ func session(c *output.Console, start func(*watchdog.Watchdog, *repro.Cluster) (
 
 func isTerminal(in io.Reader) bool {
 	f, ok := in.(*os.File)
-	if !ok {
-		return false
-	}
-	st, err := f.Stat()
-	return err == nil && st.Mode()&os.ModeCharDevice != 0 && f.Name() != os.DevNull
+	return ok && term.IsTerminal(int(f.Fd()))
 }

@@ -10,11 +10,12 @@ import (
 	"unicode/utf8"
 
 	"simulacrum/cluster/always"
-	"simulacrum/cmd/simulate/internal/sqltest"
 	"simulacrum/db/hlc"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/base/textfile"
+	"simulacrum/simtest/run"
 )
 
 // shell reads lines, runs what they say and prints the results.
@@ -238,17 +239,34 @@ func (s *shell) file(name string) error {
 		return fmt.Errorf("%s: files include each other deeper than %d levels", name, maxDepth)
 	}
 	defer func() { s.depth-- }()
-	text, err := os.ReadFile(name)
+	text, err := readScript(name)
 	if err != nil {
 		return err
 	}
-	s.text(string(text))
+	s.text(text)
 	return nil
+}
+
+// readScript returns the text of a file. Its errors are usage errors.
+func readScript(name string) (string, error) {
+	raw, err := os.ReadFile(name)
+	if err != nil {
+		return "", &run.UsageError{What: err.Error()}
+	}
+	return decodeScript(name, raw)
+}
+
+func decodeScript(name string, raw []byte) (string, error) {
+	text, err := textfile.Decode(raw)
+	if err != nil {
+		return "", &run.UsageError{File: name, What: err.Error()}
+	}
+	return text, nil
 }
 
 // text runs the lines of a script.
 func (s *shell) text(text string) {
-	lines, outer := sqltest.Lines(text), s.nextLine
+	lines, outer := strings.Split(strings.TrimSuffix(text, "\n"), "\n"), s.nextLine
 	defer func() { s.nextLine = outer }()
 	s.nextLine = func() (line string, ok bool) {
 		if ok = len(lines) > 0; ok {

@@ -2,7 +2,6 @@ package sql
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -26,11 +25,11 @@ const shown = 5
 func tests(c *output.Console, r *scenarios.Resolved, files []string, splits, verbose bool) (int, error) {
 	var totals sqltest.Totals
 	for _, file := range files {
-		text, err := os.ReadFile(file)
+		text, err := readScript(file)
 		if err != nil {
-			return 0, &run.UsageError{What: err.Error()}
+			return 0, err
 		}
-		of, ranges, err := testFile(c, r, file, strings.Join(sqltest.Lines(string(text)), "\n")+"\n", splits, verbose)
+		of, ranges, err := testFile(c, r, file, strings.TrimSuffix(text, "\n")+"\n", splits, verbose)
 		if err != nil {
 			return 0, fmt.Errorf("%s: %w", file, err)
 		}

@@ -1,8 +1,6 @@
 package sqltest
 
 import (
-	"golang.org/x/text/encoding/unicode"
-
 	"regexp"
 	"strconv"
 	"strings"
@@ -108,19 +106,4 @@ func (r *record) number(i int) int {
 		return 0
 	}
 	return n
-}
-
-// Lines splits the text of a file at LF or CR LF, or at CR if it has no LF, and drops a byte order mark.
-// Text in UTF-16 is converted if it starts with such a mark.
-func Lines(text string) []string {
-	if strings.HasPrefix(text, "\xff\xfe") || strings.HasPrefix(text, "\xfe\xff") {
-		if decoded, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder().String(text); err == nil {
-			text = decoded
-		}
-	}
-	text = strings.ReplaceAll(strings.TrimPrefix(text, "\ufeff"), "\r\n", "\n")
-	if !strings.Contains(strings.TrimSuffix(text, "\n"), "\n") {
-		text = strings.ReplaceAll(text, "\r", "\n")
-	}
-	return strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 }

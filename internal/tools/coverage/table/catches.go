@@ -1,7 +1,6 @@
 package table
 
 import (
-	"errors"
 	"io/fs"
 	"os"
 	"path"
@@ -24,20 +23,15 @@ type Catch struct {
 }
 
 var (
-	patchID   = regexp.MustCompile(`(?m)^id: *(\S+)`)
-	patchFile = regexp.MustCompile(`(?m)^\+\+\+ b/(db/\S+)`)
+	patchID    = regexp.MustCompile(`(?m)^id: *(\S+)`)
+	patchCatch = regexp.MustCompile(`(?m)^caught-in: *(.*\S)`)
+	patchFile  = regexp.MustCompile(`(?m)^\+\+\+ b/(db/\S+)`)
 )
 
-// ReadCatches returns the catches that the tables of a module's mutants record.
+// ReadCatches returns the catches that the headers of a module's mutants record.
 func ReadCatches(root string) (catches []Catch, err error) {
 	for _, folder := range []string{rulesFolder, PastBugsFolder} {
 		dir := filepath.Join(root, folder)
-		recorded, err := RecordedScenarios(dir)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		} else if err != nil {
-			return nil, err
-		}
 		names, err := fs.Glob(os.DirFS(dir), "*.patch")
 		if err != nil {
 			return nil, err
@@ -47,34 +41,16 @@ func ReadCatches(root string) (catches []Catch, err error) {
 			if err != nil {
 				return nil, err
 			}
-			id, file := patchID.FindSubmatch(text), patchFile.FindSubmatch(text)
-			if id == nil || file == nil {
+			id, caught, file := patchID.FindSubmatch(text), patchCatch.FindSubmatch(text), patchFile.FindSubmatch(text)
+			if id == nil || caught == nil || file == nil {
 				continue
 			}
-			for _, scenario := range recorded[string(id[1])] {
+			for scenario := range strings.FieldsSeq(strings.ReplaceAll(string(caught[1]), ",", " ")) {
 				catches = append(catches, Catch{string(id[1]), scenario, string(file[1]), folder == PastBugsFolder})
 			}
 		}
 	}
 	return catches, nil
-}
-
-// RecordedScenarios returns the scenarios that have caught each mutant, according to the tables in
-// a folder's README.md. Their last two columns are the scenarios and the commit.
-func RecordedScenarios(dir string) (map[string][]string, error) {
-	text, err := os.ReadFile(filepath.Join(dir, "README.md"))
-	recorded := map[string][]string{}
-	for row := range strings.Lines(string(text)) {
-		cells := strings.Split(row, "|")
-		if len(cells) < 4 {
-			continue
-		}
-		// A rule may contain "|", so the columns are counted from the end.
-		if names := strings.TrimSpace(cells[len(cells)-3]); names != "-" && names != "?" {
-			recorded[strings.TrimSpace(cells[1])] = strings.Split(names, ", ")
-		}
-	}
-	return recorded, err
 }
 
 // creditNear returns, by scenario, how much its catches recommend it for a file. The numbers were

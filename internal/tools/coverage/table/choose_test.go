@@ -105,10 +105,9 @@ func TestChooseTakesSlowScenarioOnlyIfNeeded(t *testing.T) {
 func TestReadCatches(t *testing.T) {
 	root := t.TempDir()
 	err := os.CopyFS(filepath.Join(root, PastBugsFolder), fstest.MapFS{
-		"README.md":    {Data: []byte("| caught | a || b | 3 | bank, sql | 1a2b |\n| missed | rule | - | - | 1a2b |\n| check | rule | 1 | bank | 1a2b |\n")},
-		"caught.patch": {Data: []byte("id: caught\n\n+++ b/cluster/node.go\n+++ b/db/a.go\n")},
+		"caught.patch": {Data: []byte("id: caught\ncaught-in: bank, sql\n\n+++ b/cluster/node.go\n+++ b/db/a.go\n")},
 		"missed.patch": {Data: []byte("id: missed\n\n+++ b/db/a.go\n")},
-		"check.patch":  {Data: []byte("id: check\n\n+++ b/checker/a.go\n")},
+		"check.patch":  {Data: []byte("id: check\ncaught-in: bank\n\n+++ b/checker/a.go\n")},
 	})
 	if err != nil {
 		t.Fatal(err)
