@@ -130,24 +130,12 @@ func measureUptime(h *history.History, include func(client string) bool, shortes
 	return u
 }
 
-// Availability is AvailabilityByRegion for clients without regions.
-func Availability(h *history.History) Verdict { return AvailabilityByRegion(h, nil) }
-
-// AvailabilityByRegion measures how well clients were served: by time in each region, and by the
-// share of requests. Its summary leads with the worst region, since all clients together have an
-// outage only while no region is served. regionOf maps the names of clients to their regions. It
-// never fails a run; the liveness checks judge what must work after healing.
-func AvailabilityByRegion(h *history.History, regionOf map[string]string) Verdict {
-	return availability(h, regionOf, func(include func(string) bool) Uptime { return UptimeOf(h, include) })
-}
-
-// AvailabilityAfterStartup is AvailabilityByRegion for a history that begins when the system boots:
-// see UptimeAfterStartup.
-func AvailabilityAfterStartup(h *history.History, regionOf map[string]string, firstFault int64) Verdict {
-	return availability(h, regionOf, func(include func(string) bool) Uptime { return UptimeAfterStartup(h, include, firstFault) })
-}
-
-func availability(h *history.History, regionOf map[string]string, uptimeOf func(include func(string) bool) Uptime) Verdict {
+// Availability measures how well clients were served: by time in each region, as UptimeAfterStartup
+// does, and by the share of requests. Its summary leads with the worst region, since all clients
+// together have an outage only while no region is served. regionOf maps the names of clients to their
+// regions. It never fails a run; the liveness checks judge what must work after healing.
+func Availability(h *history.History, regionOf map[string]string, firstFault int64) Verdict {
+	uptimeOf := func(include func(string) bool) Uptime { return UptimeAfterStartup(h, include, firstFault) }
 	v := Verdict{Check: "availability", Valid: OK}
 	var outcomes [3]int64
 	var regions []string

@@ -223,7 +223,7 @@ func TestActivity(t *testing.T) {
 	if v := Vacuity(h, nil); v.Count("conflicts") != 2 {
 		t.Errorf("%s", v)
 	}
-	wants(t, Availability(h), OK, "longest outage 40.000 s from T+10")
+	wants(t, Availability(h, nil, history.Never), OK, "longest outage 40.000 s from T+10")
 	live := func(key string, bound int64) Verdict {
 		return Liveness(3e9, bound, FirstSuccessByKey(h, 3e9, bound, []string{key}))
 	}

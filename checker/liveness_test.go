@@ -74,9 +74,9 @@ func TestAvailabilityByTime(t *testing.T) {
 	regions := map[string]string{"c0": "east", "c1": "west"}
 	during := func(at int64) bool { return at >= 8*second && at < 21500*milli }
 	total := closedLoop(2, 4, func(_ int, at int64, _ history.Action) bool { return during(at) })
-	wants(t, Availability(total), OK, "available 54.87 % of 30.0 s; longest outage 13.530 s from T+8.000000s; 96.21 % of the workload's operations")
+	wants(t, Availability(total, nil, history.Never), OK, "available 54.85 % of 30.0 s; longest outage 13.530 s from T+8.000000s; 96.21 % of the workload's operations")
 	west := closedLoop(2, 4, func(c int, at int64, _ history.Action) bool { return c == 1 && during(at) })
-	wants(t, AvailabilityByRegion(west, regions), OK, "available 54.87 % of 30.0 s in the worst region (east 100.00 %, west 54.87 %); its longest outage 13.5")
+	wants(t, Availability(west, regions, history.Never), OK, "available 54.85 % of 30.0 s in the worst region (east 100.00 %, west 54.85 %); its longest outage 13.5")
 
 	// Think time is not an outage, but quick refusals with retries are, also at the end of the run.
 	h := &history.History{}

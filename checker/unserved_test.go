@@ -199,18 +199,3 @@ func TestUnservedNotJudged(t *testing.T) {
 		}
 	}
 }
-
-// A part of the keys is served with any of them: that one is locked says nothing for the rest.
-func TestDemandByPart(t *testing.T) {
-	rec := history.NewRecorder()
-	for i, key := range []string{"s1/a", "s1/b", "s2/a"} {
-		op := rec.Invoke("c1", "n1", 10*second, history.Action{F: history.Read, Key: key})
-		rec.Complete(op, []int64{18, 11, 19}[i]*second, history.OK, "", history.Timestamp{})
-	}
-	d := DemandOf(rec.History(), nil).By(func(key string) string { return key[:2] })
-	for part, want := range map[string]int64{"s1": 1, "s2": 9} {
-		if s := d.inVain(part, whole.Windows[0], second); len(s) != 1 || s[0].To-s[0].From != want*second {
-			t.Errorf("%s: %v", part, s)
-		}
-	}
-}

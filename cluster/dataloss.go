@@ -18,7 +18,7 @@ type lostRange struct {
 	desc *kv.RangeDescriptor
 }
 
-// DestroyDisk implements nemesis.DiskDestroyer. It records the ranges that are lost with the disk.
+// DestroyDisk implements nemesis.Target. It records the ranges that are lost with the disk.
 func (c *Cluster) DestroyDisk(name string) (spared string) {
 	n := c.node(name)
 	if !n.Joined() {

@@ -13,7 +13,6 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/server"
 	"simulacrum/db/version"
-	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 )
 
@@ -80,8 +79,6 @@ type member struct {
 	ran     Build           // at its last start
 }
 
-var _ nemesis.Upgrader = (*Cluster)(nil)
-
 func (c *Cluster) enableUpgrade(cfg Upgrade) {
 	u := &upgrade{Upgrade: cfg, cluster: c, highest: cfg.OldVersion()}
 	if c.upgrade = u; cfg.Only == BuildNew {
@@ -141,7 +138,7 @@ func (u *upgrade) staying() []*member {
 	})
 }
 
-// SetVersion implements nemesis.Upgrader.
+// SetVersion implements nemesis.Target.
 func (c *Cluster) SetVersion(name string, number int) bool {
 	n, isNode := c.byName[name].(*Node)
 	build := cmp.Or(Build(number), BuildNew)

@@ -112,9 +112,8 @@ func TestHoldsExcuseWhatTheyDelayed(t *testing.T) {
 		t.Fatal(err)
 	}
 	hits := []Hit{{At: time.Second, End: 2 * time.Second, Node: "na", Count: 1}, {At: 6 * time.Second, End: 10 * time.Second, Node: "na"}}
-	spans := Happened([]Report{{Fault: f, Done: 2, Hits: hits}}).Excuses(m, nil).Spans
-	excused := slices.DeleteFunc(spans, func(s Span) bool { return s.Available })
-	if want := []Span{{From: time.Second, To: 2 * time.Second, Why: "hold"}}; !slices.Equal(excused, want) {
-		t.Errorf("excused: %v, want %v", excused, want)
+	health := Happened([]Report{{Fault: f, Done: 2, Hits: hits}}).Health(m)
+	if got, want := describeHealth(health), "1s-2s: hold"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -22,7 +22,7 @@ type sparingTarget struct{ *fakeTarget }
 
 func sparing(t *fakeTarget) Target { return sparingTarget{t} }
 
-func (t sparingTarget) DestroyDisk(name string) string { return t.fakeTarget.LoseDisk(name) }
+func (t sparingTarget) SetVersion(string, int) bool { return true }
 
 func (t sparingTarget) LoseDisk(name string) string {
 	if name == "n2" {

@@ -320,3 +320,6 @@ func nine() Topology {
 }
 
 func stream(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 1)) }
+
+func (t *fakeTarget) DestroyDisk(name string) string { return t.LoseDisk(name) }
+func (t *fakeTarget) SetVersion(string, int) bool    { return false }

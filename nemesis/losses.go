@@ -17,9 +17,6 @@ type Loss struct {
 	At  time.Duration
 }
 
-// InOrder reports that a single node was drained, and could hand over what it served.
-func (l *Loss) InOrder() bool { return len(l.Nodes) == 1 && l.Kind == DrainNode }
-
 // Losses are the moments at which the plan takes nodes away, each repetition and each node of
 // a stagger by itself, in the order of time. Others are the times at which it does anything else
 // to nodes or links that may keep requests waiting.

@@ -160,12 +160,6 @@ func (t *tally) Heal() {}
 // Count implements Effect.
 func (t *tally) Count() int64 { return t.n }
 
-// DiskDestroyer is a Target whose LoseDisk spares the disks that its data depends on.
-type DiskDestroyer interface {
-	// DestroyDisk is like LoseDisk, but spares only a node that is not a member.
-	DestroyDisk(name string) (spared string)
-}
-
 // loseDisks cuts the power of nodes and destroys their disks. After ReplaceNode, new nodes start on
 // empty disks when the fault ends.
 func (r *Runner) loseDisks(x *running, o *occurrence) {
@@ -173,8 +167,8 @@ func (r *Runner) loseDisks(x *running, o *occurrence) {
 	o.count = func() int64 { return count }
 	var held []*endpoint
 	lose := r.t.LoseDisk
-	if d, ok := r.t.(DiskDestroyer); ok && !x.maySpare() {
-		lose = d.DestroyDisk
+	if !x.maySpare() {
+		lose = r.t.DestroyDisk
 	}
 	for _, n := range r.victims(x) {
 		why := lose(n)

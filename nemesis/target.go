@@ -96,6 +96,11 @@ type Target interface {
 	// that reached it. fn may crash that very process: then the probe does not
 	// return. It is called once a run.
 	OnProbe(fn func(name string, p env.Probe))
+	// DestroyDisk is like LoseDisk, but spares only a node that is not a member.
+	DestroyDisk(name string) (spared string)
+	// SetVersion selects the version with which a node starts next: from 1, or 0 for the one after its
+	// present one. It reports false if there is no such version, or the node has it already.
+	SetVersion(name string, version int) bool
 }
 
 // Wish is how the copies of ranges are to be placed from now on.

@@ -18,7 +18,7 @@ func init() {
 		doc:   "programs or database nodes shut down cleanly, and restart as their next version or the given one; version=1 rolls back",
 		check: Fault.checkUpgrade, onRequest: true,
 		apply:    (*Runner).upgradeNodes,
-		evidence: eachEndpoint, supported: implements[Upgrader], exempts: Topology.hasOneVersion,
+		evidence: eachEndpoint, exempts: Topology.hasOneVersion,
 		cost: outage,
 	})
 	define(Finalize, definition{
@@ -41,18 +41,10 @@ func (r *Runner) upgradeNodes(x *running, o *occurrence) {
 	})
 }
 
-// Upgrader is a Target whose nodes can run several versions of their programs.
-type Upgrader interface {
-	// SetVersion selects the version with which a node starts next: from 1, or 0 for the one after its
-	// present one. It reports false if there is no such version, or the node has it already.
-	SetVersion(name string, version int) bool
-}
-
 // upgrade stops a node so that it restarts with another version. A node that is down gets that
 // version when it returns.
 func (r *Runner) upgrade(name string, version int64) bool {
-	u, ok := r.t.(Upgrader)
-	if !ok || !u.SetVersion(name, int(version)) {
+	if !r.t.SetVersion(name, int(version)) {
 		return false
 	}
 	if r.topo.finalizes() {
@@ -120,7 +112,7 @@ func (g *swarm) upgrades() {
 	}
 }
 
-// Finalizer is an Upgrader whose nodes can return to their first version until an operator finalizes
+// Finalizer is a Target whose nodes can return to their first version until an operator finalizes
 // the upgrade.
 type Finalizer interface {
 	// Finalize starts the finalization on a node. The count is 1 once it has succeeded or was refused.

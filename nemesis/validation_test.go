@@ -98,7 +98,7 @@ func TestPlansAreCheckedAgainstSystem(t *testing.T) {
 			"at T+1s add-node n4 times=2 every=1s": "cannot be repeated", "at T+1s leader-transfer n1": "no ranges to select", "at T+1s leader-transfer all": "",
 		}},
 		{func(p *Plan) error { return p.CheckTarget(&fakeTarget{}) }, map[string]string{
-			"at T+1s crash n1": "", "at T+1s upgrade n1": "does not support", "at T+1s upgrade n1 drawn": "", `at wait "w" crash`: "no triggers at waits",
+			"at T+1s crash n1": "", "at T+1s operate n1 name=x": "does not support", "at T+1s operate n1 name=x drawn": "", `at wait "w" crash`: "no triggers at waits",
 		}},
 		{func(p *Plan) error { return p.CheckRaces([]RaceEvent{{Name: "a"}}) }, map[string]string{
 			raceAtP + "event=a": "", raceAtP + "event=a+b": `unknown event "b"`, "at T+1s crash n1": "",

@@ -67,7 +67,7 @@ func (s *Scenario) awaitableProbes(database []env.Probe, plan *nemesis.Plan) []e
 	return slices.Concat(database, s.Application.Probes(), plan.Patterns().Probes())
 }
 
-// Stacks implements harness.StackLister.
+// Stacks implements harness.Deployment.
 func (x *run) Stacks() (string, bool) {
 	if x.app == nil {
 		return "", false

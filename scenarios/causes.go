@@ -83,7 +83,7 @@ func (x *run) cleanupTime() time.Duration {
 		longest = max(longest, spec.Duration(300*time.Millisecond), n.Regions)
 	}
 	if n.RoundTrips != nil {
-		for _, roundTrip := range slices.Sorted(maps.Values(*n.RoundTrips)) {
+		for _, roundTrip := range slices.Sorted(maps.Values(n.RoundTrips)) {
 			longest = max(longest, roundTrip)
 		}
 	}

@@ -55,9 +55,7 @@ func (r reporter) origin(o *harness.Outcome) (*invariants.Origin, error) {
 	return watch.Origin(), nil
 }
 
-var _ harness.Diagnoser = reporter{}
-
-// Diagnose implements harness.Diagnoser. It reduces a wrong SQL result to a script.
+// Diagnose implements harness.Reporter. It reduces a wrong SQL result to a script.
 func (r reporter) Diagnose(o *harness.Outcome, folder string, hasTime func() bool) harness.Diagnosis {
 	if len(r.cases) == 0 {
 		return harness.Diagnosis{Machines: r.machinesUnderTest(o)}

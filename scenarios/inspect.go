@@ -9,11 +9,7 @@ import (
 	"simulacrum/simtest/measure"
 )
 
-var (
-	_ harness.Inspector     = (*run)(nil)
-	_ harness.WaitDescriber = (*run)(nil)
-	_ harness.Measurer      = (*run)(nil)
-)
+var _ harness.Inspector = (*run)(nil)
 
 // ClusterOf returns the database's cluster in a run, or nil if the run tests another system.
 func ClusterOf(r *harness.Run) *cluster.Cluster {
@@ -26,7 +22,7 @@ func ClusterOf(r *harness.Run) *cluster.Cluster {
 // Inspect implements harness.Inspector.
 func (x *run) Inspect(node int) string { return nodestate.DescribeStores(x.cluster.Nodes()[node]) }
 
-// DescribeWaits implements harness.WaitDescriber.
+// DescribeWaits implements harness.Deployment.
 func (x *run) DescribeWaits(op *history.Op) []string {
 	if x.Scenario.speaksSQL() { // the keys of its history are not stored keys
 		op = nil
@@ -46,7 +42,7 @@ func (x *run) meter() metering.Meter {
 	return m
 }
 
-// Counters implements harness.Measurer.
+// Counters implements harness.Deployment.
 func (x *run) Counters() []measure.Value {
 	w, ok := x.workload.(interface{ Retries() int })
 	if !ok {
@@ -55,7 +51,7 @@ func (x *run) Counters() []measure.Value {
 	return append(x.meter().CPUCounters(), measure.Value{Key: measure.Key{Metric: measure.Retries}, Value: float64(w.Retries())})
 }
 
-// Measure implements harness.Measurer.
+// Measure implements harness.Deployment.
 func (x *run) Measure(s *measure.Set) {
 	x.meter().AddStorage(s)
 	x.meter().AddCapacity(s, x.life.Recorder.History())

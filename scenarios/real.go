@@ -151,7 +151,7 @@ func (x *run) realVerdicts() (all []checker.Verdict) {
 	return all
 }
 
-// CloseDeployment implements harness.Closer.
+// CloseDeployment implements harness.Deployment.
 func (x *run) CloseDeployment() {
 	if x.real != nil {
 		x.real.Close()

@@ -94,7 +94,7 @@ func (r reporter) describeSystem(d *runs.Design) {
 	d.System += " on " + systemName
 }
 
-// InjectedFaults implements harness.FaultInjector.
+// InjectedFaults implements harness.Reporter.
 func (r reporter) InjectedFaults() []report.Fault { return inject.ReportRows(r.Injections) }
 
 // raceSketch returns the application's race behind a run's violations, or nil. A violation of the
@@ -143,9 +143,7 @@ func (r reporter) Report(page *report.Report, pinned *spec.Scenario) ([]harness.
 	return append(files, harness.File{Name: sessionFile, Doc: "the recorded session that scenario.toml replays", Data: recording, Private: true}), err
 }
 
-var _ harness.BatchNamer = reporter{}
-
-// BatchName implements harness.BatchNamer. Without interactive transactions, an operation with
+// BatchName implements harness.Reporter. Without interactive transactions, an operation with
 // several actions is one batch.
 func (r reporter) BatchName() string {
 	if slices.ContainsFunc(r.History.Ops, func(op history.Op) bool { return strings.Contains(op.Gateway, "/") || op.Text != "" }) {

@@ -35,7 +35,7 @@ type Result struct {
 	Verdicts    []checker.Verdict // safety, validity, liveness, in the order of importance to a reader
 	Faults      []nemesis.Report
 	Probes      []harness.ProbeCount // those of all rooms, by name
-	Unknown     []string             // knobs that were set and that nobody asked for
+	Unknown     []string             // knobs that were set and that no node read
 	Findings    []sim.Finding
 	Survey      *survey.Survey        // where copies and leases were; nil if nobody looked
 	Recoveries  []checker.Recovered   // what losses of nodes cost

@@ -16,7 +16,6 @@ import (
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
-	"simulacrum/simtest/spec"
 )
 
 // Upgrade is the table [upgrade]. With it the nodes start on an old build, and the faults upgrade and
@@ -39,9 +38,7 @@ type Linker interface {
 	Link(commit string) (hash string, err error)
 }
 
-var _ spec.NodeAssigner = (*section)(nil)
-
-// AssignNodes implements spec.NodeAssigner.
+// AssignNodes implements spec.Section.
 func (c *section) AssignNodes(t *nemesis.Topology) {
 	if c.Upgrade == nil {
 		return

@@ -10,9 +10,7 @@ import (
 	"simulacrum/simtest/spec"
 )
 
-var _ spec.Warner = (*section)(nil)
-
-// WarnOfUnusedKeys implements spec.Warner.
+// WarnOfUnusedKeys implements spec.Section.
 func (c *section) WarnOfUnusedKeys(s *spec.Scenario, given spec.Given) {
 	w := c.Workload
 	if s.Vary.Choices == nil { // an option may select another workload

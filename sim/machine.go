@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"math/bits"
 	"time"
@@ -15,10 +16,6 @@ type MachineConfig struct {
 	Memory       int64 // bytes that its process may account as held; 0 means no limit
 	// PriceTable is the cost of each class of work; nil means DefaultPriceTable.
 	PriceTable *PriceTable
-	// Prices is used if PriceTable is nil.
-	//
-	// Deprecated: Use PriceTable.
-	Prices *Prices
 	// Shared, if not nil, is a core on which the machine takes turns with others. Cores should be 1.
 	Shared *SharedCore
 }
@@ -58,13 +55,7 @@ func (s *Sim) Machine(name string, cfg MachineConfig) *Machine {
 	if cfg.Cores == 0 {
 		cfg.Cores = 4
 	}
-	prices := DefaultPriceTable()
-	switch {
-	case cfg.PriceTable != nil:
-		prices, cfg.Prices = cfg.PriceTable, new(cfg.PriceTable.legacy()) // for callers of Config
-	case cfg.Prices != nil:
-		prices = cfg.Prices.Table()
-	}
+	prices := cmp.Or(cfg.PriceTable, DefaultPriceTable())
 	m := &Machine{sim: s, name: name, index: len(s.machines), cfg: cfg, prices: *prices, slowNum: 1, slowDen: 1}
 	m.clock = Clock{sim: s, epoch: s.cfg.Epoch}
 	m.clock.wall = line{base: s.cfg.Epoch + int64(s.now), since: s.now}

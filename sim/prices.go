@@ -53,34 +53,3 @@ func MeasuredPriceTable() *PriceTable {
 		env.ClassSwitch:    20_000_000,
 	}}
 }
-
-// Prices is the CPU time of one unit of each of the first twelve classes of work, in picoseconds.
-// Its length is fixed, and later classes are free.
-//
-// Deprecated: Use PriceTable.
-type Prices [12]int64
-
-// Table returns the same prices as a PriceTable.
-func (p Prices) Table() *PriceTable {
-	t := new(PriceTable)
-	copy(t.picoseconds[:], p[:])
-	return t
-}
-
-// legacy returns the prices of the classes that Prices has.
-func (t *PriceTable) legacy() Prices { return Prices(t.picoseconds[:]) }
-
-// DefaultPrices returns the first twelve prices of DefaultPriceTable.
-//
-// Deprecated: Use DefaultPriceTable.
-func DefaultPrices() Prices { return DefaultPriceTable().legacy() }
-
-// MeasuredPrices returns the first twelve prices of MeasuredPriceTable.
-//
-// Deprecated: Use MeasuredPriceTable.
-func MeasuredPrices() Prices { return MeasuredPriceTable().legacy() }
-
-// Work returns the units of the first twelve classes that have been charged to the machine.
-//
-// Deprecated: Use Charged.
-func (m *Machine) Work() [12]int64 { return [12]int64(m.work[:]) }

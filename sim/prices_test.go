@@ -7,12 +7,6 @@ import (
 	"simulacrum/sim/env"
 )
 
-// The released forms keep their types, whatever classes are added.
-var (
-	_ [12]int64 = Prices{}
-	_ [12]int64 = new(Machine).Work()
-)
-
 func TestEveryClassHasAMeasuredPrice(t *testing.T) {
 	for c := range env.Classes() {
 		if c >= maxClasses {
@@ -24,30 +18,15 @@ func TestEveryClassHasAMeasuredPrice(t *testing.T) {
 	}
 }
 
-func TestBothFormsOfPrices(t *testing.T) {
-	table, array := new(PriceTable), &Prices{env.ClassRow: 3000}
+func TestWorkIsChargedAtTheMachinesPrices(t *testing.T) {
+	table := new(PriceTable)
 	table.SetPrice(env.ClassRow, 5000)
-	for name, c := range map[string]struct {
-		config MachineConfig
-		want   time.Duration
-	}{
-		"neither": {MachineConfig{}, 1000},
-		"array":   {MachineConfig{Prices: array}, 30},
-		"table":   {MachineConfig{PriceTable: table}, 50},
-		"both":    {MachineConfig{Prices: array, PriceTable: table}, 50},
-	} {
+	for prices, want := range map[*PriceTable]time.Duration{nil: 1000, table: 50} {
 		s := New(Config{})
-		c.config.Cores = 1
-		m := s.Machine("m", c.config)
+		m := s.Machine("m", MachineConfig{Cores: 1, PriceTable: prices})
 		m.charge(env.ClassRow, 10)
-		if m.BusyTotal() != c.want || m.CPUTime(env.ClassRow) != c.want {
-			t.Errorf("%s: busy for %v, CPU time %v, want %v", name, m.BusyTotal(), m.CPUTime(env.ClassRow), c.want)
-		}
-		if m.Charged(env.ClassRow) != 10 || m.Work()[env.ClassRow] != 10 {
-			t.Errorf("%s: Charged is %d and Work is %v, want 10 rows", name, m.Charged(env.ClassRow), m.Work())
-		}
-		if old := m.Config().Prices; name != "neither" && (old == nil || old[env.ClassRow] != m.Price(env.ClassRow)) {
-			t.Errorf("%s: Config().Prices = %v", name, old)
+		if m.BusyTotal() != want || m.CPUTime(env.ClassRow) != want || m.Charged(env.ClassRow) != 10 {
+			t.Errorf("%d rows: busy for %v, CPU time %v; want 10 rows in %v", m.Charged(env.ClassRow), m.BusyTotal(), m.CPUTime(env.ClassRow), want)
 		}
 		s.Close()
 	}

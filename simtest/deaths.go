@@ -18,7 +18,7 @@ import (
 // of the disk. Guest programs have rules of their own, in package program.
 func (d *deployment) judgeDeaths(o *harness.Outcome) []checker.Verdict {
 	d.warnings = nil
-	if _, guests := d.monitor.(PatternMonitor); guests {
+	if d.monitor != nil {
 		return nil
 	}
 	v := checker.Verdict{Check: "deaths", Valid: checker.Violation}

@@ -172,8 +172,8 @@ func (s *System) deploy(r *harness.Run, newWorld func(world.Config) *world.World
 	if s.Monitor != nil {
 		d.monitor = s.Monitor(d.world)
 	}
-	if m, ok := d.monitor.(PatternMonitor); ok {
-		m.Watch(requiredPatterns(r.Scenario.Require))
+	if d.monitor != nil {
+		d.monitor.Watch(requiredPatterns(r.Scenario.Require))
 	}
 	return d
 }
@@ -234,24 +234,10 @@ func (d *deployment) Work() {
 // Drive implements harness.Driver.
 func (d *deployment) Drive(to sim.Time) { d.run.Step(to) }
 
-// concludingMonitor is a Monitor that has work to do at the end of a run, before its verdicts.
-type concludingMonitor interface {
-	// Conclude records the evidence of obligations, and returns what was excused or left undecided.
-	Conclude(*harness.Outcome) (caveats []string)
-	// Doubts returns run.Result.Doubts. It is called after Conclude.
-	Doubts() []run.Doubt
-}
-
-// startMonitor is a Monitor whose nodes may wait for each other before they start.
-type startMonitor interface {
-	// MissingNode explains why some node has never started, or returns "".
-	MissingNode() string
-}
-
 // doubtLiveness makes a lack of progress unknown if the scenario has kept a node from starting.
 func (d *deployment) doubtLiveness(o *harness.Outcome, verdicts []checker.Verdict) {
-	m, ok := d.monitor.(startMonitor)
-	if !ok || m.MissingNode() == "" {
+	m := d.monitor
+	if m == nil || m.MissingNode() == "" {
 		return
 	}
 	for i, v := range verdicts {
@@ -277,9 +263,7 @@ func (d *deployment) Judge(o *harness.Outcome) []checker.Verdict {
 	if d.monitor == nil {
 		return verdicts
 	}
-	if m, ok := d.monitor.(concludingMonitor); ok {
-		d.warnings = append(d.warnings, m.Conclude(o)...)
-	}
+	d.warnings = append(d.warnings, d.monitor.Conclude(o)...)
 	d.doubtLiveness(o, verdicts)
 	for i := range verdicts {
 		if v := &verdicts[i]; v.Valid == checker.Violation && slices.Contains(o.Setup.LivenessChecks, v.Check) {
@@ -289,7 +273,7 @@ func (d *deployment) Judge(o *harness.Outcome) []checker.Verdict {
 	return o.DoubtViolations(append(verdicts, d.monitor.Verdicts()...))
 }
 
-// Stacks implements harness.StackLister.
+// Stacks implements harness.Deployment.
 func (d *deployment) Stacks() (string, bool) {
 	if d.monitor == nil {
 		return "", false
@@ -362,11 +346,9 @@ func (d *deployment) Summarize(out *run.Result) {
 	out.NoCoverage = true // a runner that also has the database lists its rules in the catalog
 	out.Warnings = slices.Concat(out.Warnings, d.warnings, d.caveats)
 	out.Caveats = slices.Concat(out.Caveats, d.warnings, d.caveats)
-	if m, ok := d.monitor.(concludingMonitor); ok {
-		out.Doubts = append(out.Doubts, m.Doubts()...)
-	}
 	if d.monitor != nil {
-		out.Goals, out.Coverage = d.monitor.Goals(), d.coverage()
+		out.Doubts = append(out.Doubts, d.monitor.Doubts()...)
+		out.Goals, out.Coverage = d.monitor.Goals(), d.monitor.Coverage()
 	}
 	if d.operator != nil {
 		d.operator.summarize(out)
@@ -374,17 +356,13 @@ func (d *deployment) Summarize(out *run.Result) {
 	}
 }
 
-func (d *deployment) coverage() run.Coverage {
-	if m, ok := d.monitor.(CoverageMonitor); ok {
-		return m.Coverage()
-	}
-	return nil
-}
-
 // Report implements harness.Reporter. It returns the output of each machine's programs, and the
 // operator's samples of the replicas.
 func (d *deployment) Report(*report.Report, *spec.Scenario) ([]harness.File, error) {
-	profile, _, _ := d.coverage().Profile()
+	var profile []byte
+	if d.monitor != nil {
+		profile, _, _ = d.monitor.Coverage().Profile()
+	}
 	files := []harness.File{{Name: run.CoverageFile, Doc: "the code that the programs executed, for go tool cover", Data: profile}}
 	for _, p := range slices.Concat(d.world.Topology().All(), d.run.Topology.Clients) {
 		doc := "the output of the programs on " + p.Name + ", with virtual times"

@@ -81,8 +81,7 @@ func (d *deployment) checkLiveness(o *harness.Outcome) checker.Verdict {
 // served since healing, until the liveness bound has passed. They have no Probe, so a run that ended
 // sooner could not distinguish a dead cluster from a slow one.
 func (d *deployment) awaitLivenessBound() {
-	_, guests := d.monitor.(PatternMonitor)
-	if !guests || d.system.Client == nil || d.system.Probe != nil {
+	if d.monitor == nil || d.system.Client == nil || d.system.Probe != nil {
 		return
 	}
 	// The check needs several failed requests after the bound.

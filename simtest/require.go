@@ -24,15 +24,6 @@ const (
 	syncPrefix      = "sync matching "
 )
 
-// PatternMonitor is a Monitor that counts log lines and syncs for a scenario's [require].
-type PatternMonitor interface {
-	Monitor
-	// Watch sets the patterns to count. It is called before any program starts.
-	Watch(nemesis.Patterns)
-	// Matches returns how often the probe of a watched pattern has been reached.
-	Matches(env.Probe) int64
-}
-
 // addProgramEvents lets [require] name a system's operations and its programs' events. It returns a
 // *spec.KeyError for a requirement that no run could meet.
 func (s *System) addProgramEvents(setup *harness.Setup) error {
@@ -91,9 +82,9 @@ func (d *deployment) CountEvents() (counts []checker.Count) {
 		}
 		counts = append(counts, checker.Count{Name: assertionPrefix + message, N: goal.Count})
 	}
-	if m, ok := d.monitor.(PatternMonitor); ok {
+	if d.monitor != nil {
 		for _, p := range requiredPatterns(d.run.Scenario.Require).Probes() {
-			counts = append(counts, checker.Count{Name: string(p), N: m.Matches(p)})
+			counts = append(counts, checker.Count{Name: string(p), N: d.monitor.Matches(p)})
 		}
 	}
 	return counts

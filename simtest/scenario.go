@@ -64,14 +64,14 @@ func (c *section) NeedsNoClients() bool {
 	return c.system != nil && c.system.Client == nil && c.system.Monitor != nil
 }
 
-// AssignNodes implements spec.NodeAssigner.
+// AssignNodes implements spec.Section.
 func (c *section) AssignNodes(t *nemesis.Topology) {
 	if c.system != nil {
 		t.Operations = c.system.Operator.declarations()
 	}
 }
 
-// WarnOfUnusedKeys implements spec.Warner.
+// WarnOfUnusedKeys implements spec.Section.
 func (c *section) WarnOfUnusedKeys(s *spec.Scenario, given spec.Given) {
 	s.WarnOfZero(given, int64(c.Faults.Election), "faults", "election")
 	if s.Vary.Choices != nil { // an option may give a key its effect

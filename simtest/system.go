@@ -128,12 +128,18 @@ type Monitor interface {
 	Goals() []run.EventCount
 	// Stacks lists the goroutines of the programs that are running.
 	Stacks() string
-}
-
-// CoverageMonitor is a Monitor that knows which code the programs have executed.
-type CoverageMonitor interface {
-	Monitor
+	// Coverage returns which code the programs have executed.
 	Coverage() run.Coverage
+	// Watch sets the patterns to count. It is called before any program starts.
+	Watch(nemesis.Patterns)
+	// Matches returns how often the probe of a watched pattern has been reached.
+	Matches(env.Probe) int64
+	// Conclude records the evidence of obligations, and returns what was excused or left undecided.
+	Conclude(*harness.Outcome) (caveats []string)
+	// Doubts returns run.Result.Doubts. It is called after Conclude.
+	Doubts() []run.Doubt
+	// MissingNode explains why some node has never started, or returns "".
+	MissingNode() string
 }
 
 // Region is a place with some zones.

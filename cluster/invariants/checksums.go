@@ -16,10 +16,8 @@ import (
 
 // CompareReplicas compares, range by range, all living replicas that have applied
 // the same index. What is replicated must be the same, byte for byte.
-func (w *Watcher) CompareReplicas() { w.CompareAndCount() }
-
-// CompareAndCount is CompareReplicas, and returns how many versions and records it has read, which is what it costs.
-func (w *Watcher) CompareAndCount() (entries int64) {
+// It returns how many versions and records it has read.
+func (w *Watcher) CompareReplicas() (entries int64) {
 	w.CheckTiling()
 	for _, desc := range w.Ranges() {
 		entries += w.compareRange(desc)

@@ -134,7 +134,7 @@ func saidAt(s *storage.Engine, k keys.Key) ([]string, error) {
 		}
 		return err
 	}
-	v, err := mvcc.GetWith(s, k, hlc.Max, mvcc.ReadOptions{Committed: true})
+	v, err := mvcc.Get(s, k, hlc.Max, mvcc.ReadOptions{Committed: true})
 	if err == nil {
 		err = add(v)
 	}

@@ -5,18 +5,15 @@ import (
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/plan"
 )
 
-var _ conn.TableObserver = (*Schema)(nil)
-
-// Published implements conn.TableObserver.
+// Published implements conn.Observer.
 func (s *Schema) Published(t *catalog.Table) {
 	s.tables[plan.Version{ID: t.ID, Version: t.Version}] = t
 }
 
-// BackfillBegan implements conn.TableObserver.
+// BackfillBegan implements conn.Observer.
 func (s *Schema) BackfillBegan(at hlc.Timestamp, table plan.Version) {
 	if first, ok := s.backfills[table]; !ok || at.Less(first) {
 		s.backfills[table] = at

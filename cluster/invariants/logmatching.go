@@ -1,6 +1,8 @@
 package invariants
 
 import (
+	"bytes"
+
 	"simulacrum/cluster"
 	"simulacrum/db/replica"
 )
@@ -32,7 +34,7 @@ func (w *Watcher) checkLogsMatch(replicas []cluster.Replica) {
 			at := position{e.Index, e.Term}
 			if other, ok := first[at]; !ok {
 				first[at] = held{e, r}
-			} else if other.Data != e.Data {
+			} else if !bytes.Equal(other.Data, e.Data) {
 				w.divergence("r%d: the logs of %s and %s differ at index %d of term %d\n%s\n%s",
 					r.RangeID(), other.by.Self(), r.Self(), e.Index, e.Term, other.Command, e.Command)
 			}

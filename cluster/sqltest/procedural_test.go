@@ -48,7 +48,7 @@ func (p *sessionPair) exec(sql string) bool {
 	violations := strings.HasPrefix(got.Code, "23") && strings.HasPrefix(want.Code, "23")
 	invalid := p.anyDefinitionError && (strings.HasPrefix(sql, "CREATE") || strings.HasPrefix(sql, "ALTER")) &&
 		strings.HasPrefix(got.Code, "42") && (strings.HasPrefix(want.Code, "42") || want.Code == "0A000")
-	if got.Code != want.Code && !violations && !invalid || !got.Failed() && (got.Count != want.Count || !slices.EqualFunc(got.Rows, want.Rows, slices.Equal)) {
+	if got.Code != want.Code && !violations && !invalid || !got.Failed() && (got.Changed != want.Changed || !slices.EqualFunc(got.Rows, want.Rows, slices.Equal)) {
 		p.t.Errorf("after:\n%s;\nstatement: %s\ngot: %s %q\nPostgreSQL: %s %q", strings.Join(p.script, ";\n"), sql, got.Code+" "+got.Message, got.Rows, want.Code+" "+want.Message, want.Rows)
 		if !p.inTxn {
 			p.t.FailNow()

@@ -3,12 +3,9 @@ package survey
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"simulacrum/checker/history"
-	"simulacrum/db/keys"
 	"simulacrum/db/kv"
-	"simulacrum/nemesis"
 	"simulacrum/sim"
 )
 
@@ -65,46 +62,6 @@ func (s *Survey) remember(d *kv.RangeDescriptor, at sim.Time) {
 		}
 	}
 	c.stands = append(c.stands, now)
-}
-
-// Voters lists who decided about ranges, and when. A change that was seen between two looks
-// counts as made at either: both halves of a joint configuration decide.
-//
-// Deprecated: use Requests.Demand.
-func (s *Survey) Voters() []nemesis.Voters { return s.voters(false) }
-
-// EpochVoters is Voters for a cluster with epoch leases: it marks the liveness range.
-//
-// Deprecated: use Requests.Demand.
-func (s *Survey) EpochVoters() []nemesis.Voters { return s.voters(true) }
-
-func (s *Survey) voters(epochLeases bool) []nemesis.Voters {
-	var all []nemesis.Voters
-	add := func(v nemesis.Voters) {
-		for i := range all {
-			if o := &all[i]; slices.Equal(o.Nodes, v.Nodes) && o.Liveness == v.Liveness && v.From <= o.To && o.From <= v.To {
-				o.From, o.To = min(o.From, v.From), max(o.To, v.To)
-				return
-			}
-		}
-		all = append(all, v)
-	}
-	for _, c := range s.copies {
-		for _, st := range c.stands {
-			for half := range 2 {
-				v := nemesis.Voters{From: time.Duration(st.after), To: time.Duration(st.until)}
-				v.Liveness = epochLeases && st.desc.StartKey.Less(keys.NodeLivenessSpan().EndKey) && keys.NodeLivenessSpan().Key.Less(st.desc.EndKey)
-				for i, rd := range st.desc.Replicas {
-					if rd.Type.VotesIn(half) {
-						v.Nodes = append(v.Nodes, st.on[i])
-					}
-				}
-				slices.Sort(v.Nodes)
-				add(v)
-			}
-		}
-	}
-	return all
 }
 
 // Restored is when the copies that were on these nodes at a moment, and ceased to live after

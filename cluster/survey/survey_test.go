@@ -137,12 +137,6 @@ func TestMisplaced(t *testing.T) {
 	if at := s.Restored([]string{"n1"}, sim.Time(5*time.Second)); at != history.Never {
 		t.Errorf("restored at %v", time.Duration(at))
 	}
-	lost := "lost disk of node 1"
-	for _, v := range s.Voters() {
-		if v.Nodes[0] == "n1" && v.To > 6*time.Second || v.Nodes[0] == lost && (v.From < 4*time.Second || v.To < 30*time.Second) {
-			t.Errorf("%+v", v)
-		}
-	}
 	s, _ = watched(t, "at T+5s add-node n4", "num_replicas = 4", sim.Time(20*time.Second))
 	if v := s.Placement(5 * time.Second); v.Valid != checker.Violation || !strings.Contains(v.Summary, "3 replicas, not 4") {
 		t.Error(v)

@@ -33,9 +33,9 @@ Jepsen. It prints the verdict first, then explains the first example.
   zcat history.edn.gz | simulate check -model cas-register -
 
 A FILE may also be a Jepsen store folder, a run's output folder, or - for standard
-input. It may be compressed with gzip or zstd, and encoded in UTF-8 or UTF-16. Values,
-keys and client names may have any type. The limits are 32 GB of text, and 64 MB and
-100 levels of nesting in one event.
+input. It may be compressed with gzip or zstd, and encoded in UTF-8, or in UTF-16 with a
+byte-order mark. Values, keys and client names may have any type. The limits are 32 GB
+of text, and 64 MB and 100 levels of nesting in one event.
 
 With -partial true the history may lack operations, and no model reports a violation
 that a missing operation could explain. With -partial false it is complete, which is the

@@ -10,7 +10,6 @@
 // This package holds main, the table of subcommands (commands), and the subcommands
 // that have no package of their own. What they share is below simtest:
 // run (request, result, exit codes), cli (flags and terminal output), harness, sweep and shrink.
-// The packages of these names below cmd/simulate are deprecated forwarders.
 //
 // To add a subcommand, write a function like check, in a file or package of its own, and
 // add it to the table.

@@ -49,7 +49,7 @@ func TestRollbackOfAbortedRecordRemovesIntents(t *testing.T) {
 				t.Error(err)
 			}
 		}
-		if _, err := mvcc.Get(f.engine, key, hlc.Max); err != nil {
+		if _, err := mvcc.Get(f.engine, key, hlc.Max, mvcc.ReadOptions{}); err != nil {
 			t.Errorf("the read after the rollback failed: %v", err)
 		}
 	})

@@ -49,6 +49,6 @@ func (ev *evaluation) clearRange(q *kv.ClearRangeRequest) (kv.Response, error) {
 // lockConflict returns the error for a span whose first key is locked. It includes the locks on the
 // next keys, so that they are resolved together.
 func (ev *evaluation) lockConflict(s keys.Span) error {
-	_, _, err := mvcc.ScanWith(ev.reader, s, hlc.Max, mvcc.Limit{Keys: kv.DefaultPage}, mvcc.ReadOptions{Lock: kv.LockForUpdate})
+	_, _, err := mvcc.Scan(ev.reader, s, hlc.Max, mvcc.Limit{Keys: kv.DefaultPage}, mvcc.ReadOptions{Lock: kv.LockForUpdate})
 	return cmp.Or[error](err, kv.Errorf(kv.BadRequest, "%s has a lock without a holder, and cannot be cleared", s.Key))
 }

@@ -47,7 +47,7 @@ func visitDescriptorKeys(rd storage.Reader, s keys.Span, fn func(k, start keys.K
 }
 
 func visitDescriptor(rd storage.Reader, k, start keys.Key, fn func(d *kv.RangeDescriptor) error) error {
-	v, err := mvcc.GetWith(rd, k, hlc.Max, mvcc.ReadOptions{Committed: true})
+	v, err := mvcc.Get(rd, k, hlc.Max, mvcc.ReadOptions{Committed: true})
 	if err != nil || !v.Exists {
 		return err
 	}

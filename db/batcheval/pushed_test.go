@@ -52,7 +52,7 @@ func TestPushedWeakTxnWritesAtCommitTimestamp(t *testing.T) {
 		if res, err := f.apply(wholeTxn(txn)); err != nil || res.Txn.WriteTS != pushed {
 			t.Errorf("committed at %s: %v", res.Txn.WriteTS, err)
 		}
-		if v, err := mvcc.Get(f.engine, key, hlc.Max); err != nil || v.Timestamp != pushed {
+		if v, err := mvcc.Get(f.engine, key, hlc.Max, mvcc.ReadOptions{}); err != nil || v.Timestamp != pushed {
 			t.Errorf("the key has %s, want a version at %s: %v", v, pushed, err)
 		}
 	})

@@ -38,7 +38,7 @@ func (ev *evaluation) get(q *kv.GetRequest) (kv.Response, error) {
 		// The statement keeps the version that it has read already, and the lock tolerates newer ones.
 		o.FailOnMoreRecent, o.Uncertainty = false, mvcc.Uncertainty{}
 	}
-	v, err := mvcc.GetWith(ev.reader, q.Key, ev.Timestamp, o)
+	v, err := mvcc.Get(ev.reader, q.Key, ev.Timestamp, o)
 	if err != nil || v.Exists && o.SkipLocked && ev.LockedInMemory(q.Key, o.Lock) {
 		return &kv.GetResponse{}, err
 	}
@@ -77,7 +77,7 @@ func (ev *evaluation) lock(k keys.Key, l kv.Locking) error {
 	return nil
 }
 
-// scanner is mvcc.ScanWith or mvcc.ReverseScanWith.
+// scanner is mvcc.Scan or mvcc.ReverseScan.
 type scanner func(storage.Reader, keys.Span, hlc.Timestamp, mvcc.Limit, mvcc.ReadOptions) ([]kv.KeyValue, keys.Span, error)
 
 // scan reads rows within what the batch's limits leave. A scan for which nothing

@@ -17,12 +17,6 @@ import (
 // A transaction's record says at which keys others wait for it, and the lock tables there say who
 // still does. All members of a cycle see the same edges, so they agree on the victim.
 
-// WaiterLister is a Transactions that can send kv.QueryWaitersRequest. Without one, deadlocks are
-// broken by priority.
-type WaiterLister interface {
-	ListWaiters(t env.Task, spans []keys.Span) ([]kv.LockWaiter, *kv.Error)
-}
-
 // Waiters returns the transactions that wait for another at the keys of a span. With kv.WaitSkip, writes
 // and plain reads still wait.
 func (s *Sequencer) Waiters(span keys.Span) (all []kv.LockWaiter) {
@@ -60,15 +54,14 @@ const minSearchInterval = 200 * time.Millisecond
 func (w *lockWait) startDetector() {
 	w.stopDetector()
 	req := w.tk.req
-	lister, ok := w.s.cfg.Transactions.(WaiterLister)
-	if !ok || req.Txn == nil || req.Txn.DeadlockTimeout <= 0 || !req.Txn.IsLocking() || req.WaitPolicy == kv.WaitError || w.readsPast() {
+	if req.Txn == nil || req.Txn.DeadlockTimeout <= 0 || !req.Txn.IsLocking() || req.WaitPolicy == kv.WaitError || w.readsPast() {
 		return
 	}
 	self, timeout := req.Txn.TxnMeta, req.Txn.DeadlockTimeout
 	w.since = w.s.cfg.Clock.Now()
 	w.detector = w.s.cfg.Env.Go("deadlock detector", func(t env.Task) {
 		for pause := timeout; t.Sleep(pause) == nil; pause = max(timeout, minSearchInterval) {
-			search := cycleSearch{t: t, txns: w.s.cfg.Transactions, lister: lister, start: self.ID, visited: map[kv.TxnID]bool{}}
+			search := cycleSearch{t: t, txns: w.s.cfg.Transactions, start: self.ID, visited: map[kv.TxnID]bool{}}
 			if cycle := search.from(self); cycle != nil && t.Err() == nil && victimOf(cycle) == self.ID {
 				w.deadlocked = true
 				w.t.Wake()
@@ -101,7 +94,6 @@ func (w *lockWait) deadlockError() *kv.Error {
 type cycleSearch struct {
 	t       env.Task
 	txns    Transactions
-	lister  WaiterLister
 	start   kv.TxnID
 	visited map[kv.TxnID]bool
 }
@@ -114,7 +106,7 @@ func (c *cycleSearch) from(txn kv.TxnMeta) []kv.LockWaiter {
 	if err != nil || record.Txn.Status.Finalized() {
 		return nil
 	}
-	edges, _ := c.lister.ListWaiters(c.t, record.Contended)
+	edges, _ := c.txns.ListWaiters(c.t, record.Contended)
 	edges = slices.DeleteFunc(edges, func(e kv.LockWaiter) bool { return e.Blocker.ID != txn.ID || len(e.Waiter.Key) == 0 })
 	if i := slices.IndexFunc(edges, func(e kv.LockWaiter) bool { return e.Waiter.ID == c.start }); i >= 0 {
 		return edges[i : i+1]

@@ -45,7 +45,7 @@ func TestPushEndsWithLockWait(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			w := newWorld(1, nil)
 			defer w.s.Close()
-			span, pushes := keys.Span{Key: holder.Key}, &blockedPushes{}
+			span, pushes := keys.Span{Key: holder.Key}, &blockedPushes{Transactions: w}
 			seq := w.of(span.Key).seq
 			seq.cfg.Transactions = pushes
 			seq.OnLockAcquired(span.Key, holder.TxnMeta, kv.LockExclusive, kv.Unreplicated)

@@ -25,6 +25,12 @@ type Transactions interface {
 	// ResolveLocks does to replicated locks what the updates say, and returns when that
 	// is done.
 	ResolveLocks(t env.Task, ups []kv.LockUpdate) *kv.Error
+	// ListWaiters returns the requests that wait for locks in the spans.
+	ListWaiters(t env.Task, spans []keys.Span) ([]kv.LockWaiter, *kv.Error)
+	// LocksPerSpan returns how many locks of a span one batch resolves. It does not wait.
+	LocksPerSpan() int
+	// Over reports whether a transaction is already known to have finished. It does not wait.
+	Over(kv.TxnID) bool
 }
 
 // Config is what the sequencers of a store share.

@@ -2,6 +2,7 @@ package concurrency
 
 import (
 	"fmt"
+	"math"
 	"sort"
 	"strings"
 	"time"
@@ -350,3 +351,9 @@ func names(s string) string {
 	pairs = append(pairs, ".000000000,0", "")
 	return strings.NewReplacer(pairs...).Replace(s)
 }
+
+// The remaining methods of Transactions serve only the deadlock detector and shortcuts.
+
+func (*world) ListWaiters(env.Task, []keys.Span) ([]kv.LockWaiter, *kv.Error) { return nil, nil }
+func (*world) LocksPerSpan() int                                              { return math.MaxInt }
+func (*world) Over(kv.TxnID) bool                                             { return false }

@@ -84,13 +84,13 @@ type TxnHandle struct {
 	fixed    bool // the client chose the timestamp: no attempt can do better
 	restarts int  // the calls of Restart
 	ended    bool
-	aborted  bool                    // Rollback has ended it
-	along    *companion              // sent with the next batch; nil: none
-	lastRead bool                    // the next batch ends the transaction
-	before   Committer               // see BeforeCommit
-	onCommit *func(t env.Task) error // see OnCommit; a pointer, so that handles stay comparable
-	seen     int32                   // see Snapshot; 0: reads see what the latest Step lets them
-	snapshot hlc.Timestamp           // see Snapshot; set only at weak levels
+	aborted  bool                   // Rollback has ended it
+	along    *companion             // sent with the next batch; nil: none
+	lastRead bool                   // the next batch ends the transaction
+	before   func() error           // see BeforeCommit
+	onCommit func(t env.Task) error // see OnCommit
+	seen     int32                  // see Snapshot; 0: reads see what the latest Step lets them
+	snapshot hlc.Timestamp          // see Snapshot; set only at weak levels
 }
 
 // companion is a read that goes along with a batch, and what judges its answer.
@@ -130,7 +130,7 @@ func (tx *TxnHandle) SetDeadline(ts hlc.Timestamp) {
 
 // OnCommit has f called just before each attempt to commit, whichever method commits. It may read, and set the deadline, which is
 // as late as possible there; its error is that of the commit.
-func (tx *TxnHandle) OnCommit(f func(t env.Task) error) { tx.onCommit = &f }
+func (tx *TxnHandle) OnCommit(f func(t env.Task) error) { tx.onCommit = f }
 
 // SetPriority changes the priority from the next batch on. A transaction that has taken a lock can only raise it.
 func (tx *TxnHandle) SetPriority(priority int32) { tx.sender.SetPriority(priority) }
@@ -293,7 +293,7 @@ func (tx *TxnHandle) more(t env.Task, requests []Request) (*sent, error) {
 	s.requests = append(s.requests, requests...)
 	if s.ends {
 		if tx.onCommit != nil {
-			if err := (*tx.onCommit)(t); err != nil {
+			if err := tx.onCommit(t); err != nil {
 				return nil, err
 			}
 		}
@@ -348,11 +348,6 @@ func (tx *TxnHandle) CPut(t env.Task, key keys.Key, value, expected []byte) erro
 // CPutAbsent writes one key if it has no value.
 func (tx *TxnHandle) CPutAbsent(t env.Task, key keys.Key, value []byte) error {
 	return tx.send(t, &ConditionalPutRequest{Key: key, Value: value})
-}
-
-// InitPut writes one key that has no value, or the same, and fails if it has another.
-func (tx *TxnHandle) InitPut(t env.Task, key keys.Key, value []byte) error {
-	return tx.send(t, &InitPutRequest{Key: key, Value: value})
 }
 
 // Inc adds to the number at key, and returns the sum.
@@ -439,12 +434,12 @@ const maxDeadlineRenewals = 3
 func (tx *TxnHandle) commit(t env.Task, h Header, trigger *CommitTrigger, requests []Request) (*BatchResponse, error) {
 	ownDeadline := tx.deadline
 	if tx.onCommit != nil {
-		if err := (*tx.onCommit)(t); err != nil {
+		if err := tx.onCommit(t); err != nil {
 			return nil, err
 		}
 	}
 	if tx.before != nil && (len(requests) > 0 || tx.sender.Txn().IsLocking()) {
-		if err := tx.before.Committing(); err != nil {
+		if err := tx.before(); err != nil {
 			return nil, err
 		}
 	}
@@ -455,7 +450,7 @@ func (tx *TxnHandle) commit(t env.Task, h Header, trigger *CommitTrigger, reques
 	// Readers can push a weak transaction past its deadline, and its client does not retry.
 	for left := maxDeadlineRenewals; h.CanRenewDeadline && err != nil && AsError(err).RetryReason() == RetryDeadline; left-- {
 		tx.deadline, h.CanRenewDeadline = ownDeadline, left > 1
-		if err = (*tx.onCommit)(t); err != nil {
+		if err = tx.onCommit(t); err != nil {
 			return nil, err
 		}
 		br, err = tx.Batch(t, h, &EndTxnRequest{Commit: true, Deadline: tx.deadline, Trigger: trigger})
@@ -469,11 +464,9 @@ func (tx *TxnHandle) commit(t env.Task, h Header, trigger *CommitTrigger, reques
 	return &answers, nil
 }
 
-// Committer is told before a transaction that writes or locks is to be committed, at each attempt. Its error keeps the commit from being sent.
-type Committer interface{ Committing() error }
-
-// BeforeCommit sets the connection that is told of commits; nil: none is. Handles stay comparable, so it is no function.
-func (tx *TxnHandle) BeforeCommit(c Committer) { tx.before = c }
+// BeforeCommit sets a function that is called before each attempt to commit a transaction that writes
+// or locks. If it returns an error, the commit is not sent. It may be nil.
+func (tx *TxnHandle) BeforeCommit(f func() error) { tx.before = f }
 
 // Rollback aborts the transaction, unless it has ended. Its locks may be removed a little later;
 // only a transaction with TxnOptions.AwaitRollback waits until its record is aborted.

@@ -50,7 +50,7 @@ func BenchmarkEngine(b *testing.B) {
 			b.ReportAllocs()
 			b.ResetTimer()
 			for n := 0; n < b.N; n++ {
-				if v, err := Get(eng, names[n%1000], hlc.Timestamp{Wall: 5}); err != nil || !v.Exists {
+				if v, err := Get(eng, names[n%1000], hlc.Timestamp{Wall: 5}, ReadOptions{}); err != nil || !v.Exists {
 					b.Fatal(err)
 				}
 			}
@@ -111,7 +111,7 @@ func BenchmarkTxn(b *testing.B) {
 			b.ReportAllocs()
 			b.ResetTimer()
 			for n := 0; n < b.N; n++ {
-				if v, err := GetWith(eng, names[n%1000], txn.ReadTS, ReadOptions{Txn: txn}); err != nil || !v.Exists {
+				if v, err := Get(eng, names[n%1000], txn.ReadTS, ReadOptions{Txn: txn}); err != nil || !v.Exists {
 					b.Fatal(err)
 				}
 			}
@@ -129,7 +129,7 @@ func BenchmarkTxn(b *testing.B) {
 				b.ReportAllocs()
 				b.ResetTimer()
 				for n := 0; n < b.N; n++ {
-					rows, _, err := ScanWith(eng, all, txn.ReadTS, Limit{}, ReadOptions{Txn: txn})
+					rows, _, err := Scan(eng, all, txn.ReadTS, Limit{}, ReadOptions{Txn: txn})
 					if err != nil || len(rows) != 1000 {
 						b.Fatal(len(rows), err)
 					}

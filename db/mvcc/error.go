@@ -96,8 +96,6 @@ func (e *SequenceError) Error() string {
 type RefreshError struct {
 	Key keys.Key
 	TS  hlc.Timestamp
-	// Deprecated: always nil. Intents are a LockConflictError.
-	Intent *kv.TxnMeta
 }
 
 func (e *RefreshError) Error() string {

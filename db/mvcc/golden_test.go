@@ -83,11 +83,11 @@ func (s *script) line(t *testing.T, words []string) string {
 	case "begin", "move", "restart", "rollback":
 		return s.coordinate(plain[0], txn)
 	case "get":
-		v, err := GetWith(s.eng, k, ts, s.options(txn))
+		v, err := Get(s.eng, k, ts, s.options(txn))
 		return said(v, err)
 	case "scan", "rscan":
 		scan := map[string]func(storage.Reader, keys.Span, hlc.Timestamp, Limit, ReadOptions) ([]kv.KeyValue, keys.Span, error){
-			"scan": ScanWith, "rscan": ReverseScanWith}[plain[0]]
+			"scan": Scan, "rscan": ReverseScan}[plain[0]]
 		rows, resume, err := scan(s.eng, machineSpan, ts, Limit{Keys: int64(s.num("max"))}, s.options(txn))
 		var b strings.Builder
 		for _, r := range rows {
@@ -101,7 +101,7 @@ func (s *script) line(t *testing.T, words []string) string {
 		}
 		return said(strings.TrimSpace(b.String()), err)
 	case "refresh":
-		return said("unchanged", Refresh(s.eng, machineSpan, seconds(s.args["from"]), seconds(s.args["to"]), txn.ID))
+		return said("unchanged", Refresh(s.eng, machineSpan, seconds(s.args["from"]), seconds(s.args["to"]), txn.ID, nil))
 	case "query":
 		meta := txn.TxnMeta
 		meta.Sequence = s.num("seq")

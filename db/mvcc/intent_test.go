@@ -95,7 +95,7 @@ func TestIntentWithoutVersion(t *testing.T) {
 		b.Delete(EncodeKey(nil, keys.Key("a"), txn.WriteTS))
 		eng.Commit(&b, false, nil)
 		var corrupt *CorruptionError
-		if _, err := GetWith(eng, keys.Key("a"), txn.ReadTS, ReadOptions{Txn: txn}); !errors.As(err, &corrupt) {
+		if _, err := Get(eng, keys.Key("a"), txn.ReadTS, ReadOptions{Txn: txn}); !errors.As(err, &corrupt) {
 			t.Fatal(err)
 		}
 		if _, err := w.ResolveIntent(keys.Key("a"), kv.UpdateOf(txn, keys.Span{})); !errors.As(err, &corrupt) {

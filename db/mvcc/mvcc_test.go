@@ -141,7 +141,7 @@ func modelRun(t *testing.T, task env.Task, eng *storage.Engine, rng *rand.Rand) 
 		}
 		ts := randomTime(rng)
 		k := randomKey(rng)
-		got, err := Get(eng, k, ts)
+		got, err := Get(eng, k, ts, ReadOptions{})
 		if want := m.get(string(k), ts); err != nil || got.String() != want.String() || got.Local != want.Local {
 			t.Fatalf("get %v at %v: %v %v, want %v", k, ts, got, err, want)
 		}
@@ -237,7 +237,7 @@ func checkScan(t *testing.T, eng *storage.Engine, m model, rng *rand.Rand, ts hl
 		}
 		var rows []kv.KeyValue
 		for rest := s; ; {
-			some, resume, err := scan(eng, rest, ts, l)
+			some, resume, err := scan(eng, rest, ts, l, ReadOptions{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -295,8 +295,8 @@ func TestManyVersions(t *testing.T) {
 		s := keys.Span{Key: keys.Key("a"), EndKey: keys.Key("d")}
 		for _, n := range []int64{1, 2, 7, 1000, 1999, 2000, 5000} {
 			want := fmt.Sprint(min(n, 2000))
-			for _, scan := range []func(storage.Reader, keys.Span, hlc.Timestamp, Limit) ([]kv.KeyValue, keys.Span, error){Scan, ReverseScan} {
-				rows, _, err := scan(eng, s, hlc.Timestamp{Wall: n}, Limit{})
+			for _, scan := range []func(storage.Reader, keys.Span, hlc.Timestamp, Limit, ReadOptions) ([]kv.KeyValue, keys.Span, error){Scan, ReverseScan} {
+				rows, _, err := scan(eng, s, hlc.Timestamp{Wall: n}, Limit{}, ReadOptions{})
 				if err != nil || len(rows) != 3 || string(rows[0].Value) != want || string(rows[2].Value) != want {
 					t.Fatalf("at %d: %v %v", n, rows, err)
 				}

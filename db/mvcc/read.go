@@ -82,17 +82,13 @@ func (l Limit) reached(rows int, bytes int64) bool {
 	return l.Keys > 0 && int64(rows) >= l.Keys || l.Bytes > 0 && bytes >= l.Bytes
 }
 
-// Get returns the newest version of k at or below ts: a value, a tombstone, or the
-// zero Value when there is none. Its bytes are the engine's and must not be changed.
-// An intent at or below ts is a *LockConflictError.
-func Get(r storage.Reader, k keys.Key, ts hlc.Timestamp) (Value, error) {
-	return GetWith(r, k, ts, ReadOptions{})
-}
-
-// GetWith is Get with options, which can make it fail with a *LockConflictError, an
+// Get returns the newest version of k at or below ts: a value, a tombstone, or the zero Value if there
+// is none. Its bytes belong to the engine and must not be changed. The version of the transaction's
+// own uncommitted value is that of the intent, and may lie above ts.
+//
+// Another's intent at or below ts is a *LockConflictError. The options can also cause an
 // *UncertaintyError, a *WriteTooOldError (FailOnMoreRecent) or a *StaleEpochError.
-// The version of an own uncommitted value is that of the intent, and may lie above ts.
-func GetWith(r storage.Reader, k keys.Key, ts hlc.Timestamp, o ReadOptions) (Value, error) {
+func Get(r storage.Reader, k keys.Key, ts hlc.Timestamp, o ReadOptions) (Value, error) {
 	if ts.IsEmpty() {
 		return Value{}, nil
 	}
@@ -136,29 +132,18 @@ func pointBounds(k keys.Key) (lo, hi []byte) {
 	return b[:n:n], b[n:]
 }
 
-// Scan returns the rows of the span as of ts, in ascending order. If the limit cut
-// it short, resume is the rest of the span, from the first row that was not
-// returned; otherwise it is the zero Span. What lies in resume was not read, as far
-// as the caller is concerned. Intents at or below ts are a *LockConflictError.
-func Scan(r storage.Reader, s keys.Span, ts hlc.Timestamp, l Limit) (rows []kv.KeyValue, resume keys.Span, err error) {
-	return ScanWith(r, s, ts, l, ReadOptions{})
-}
-
-// ReverseScan is Scan in descending order; resume is the lower part of the span.
-func ReverseScan(r storage.Reader, s keys.Span, ts hlc.Timestamp, l Limit) (rows []kv.KeyValue, resume keys.Span, err error) {
-	return ReverseScanWith(r, s, ts, l, ReadOptions{})
-}
-
-// ScanWith is Scan with options. It fails like GetWith; of conflicting locks it finds
-// as many as lie before the limit, and they are told rather than another reason that
-// comes after the first of them.
-func ScanWith(r storage.Reader, s keys.Span, ts hlc.Timestamp, l Limit, o ReadOptions) ([]kv.KeyValue, keys.Span, error) {
+// Scan returns the rows of the span as of ts, in ascending order. If the limit cuts it short, it also
+// returns the unread rest of the span, and otherwise the zero Span.
+//
+// It fails as Get does. It reports all conflicting locks before the limit, in preference to any other
+// error that comes after the first of them.
+func Scan(r storage.Reader, s keys.Span, ts hlc.Timestamp, l Limit, o ReadOptions) ([]kv.KeyValue, keys.Span, error) {
 	rd := reader{w: makeWalk(r, s), ts: ts, o: &o}
 	return rd.scan(s, l)
 }
 
-// ReverseScanWith is ScanWith in descending order.
-func ReverseScanWith(r storage.Reader, s keys.Span, ts hlc.Timestamp, l Limit, o ReadOptions) ([]kv.KeyValue, keys.Span, error) {
+// ReverseScan is Scan in descending order. The unread rest is the lower part of the span.
+func ReverseScan(r storage.Reader, s keys.Span, ts hlc.Timestamp, l Limit, o ReadOptions) ([]kv.KeyValue, keys.Span, error) {
 	rd := reader{w: makeWalk(r, s), ts: ts, o: &o}
 	rd.w.reverse = true
 	return rd.scan(s, l)

@@ -21,7 +21,7 @@ func TestReverseScanPassesNewerLastKey(t *testing.T) {
 		w.PutNew(keys.Key("a"), hlc.Timestamp{Wall: 1}, []byte("old"))
 		w.PutNew(keys.Key("b"), hlc.Timestamp{Wall: 3}, []byte("new"))
 		eng.Commit(w.Batch, false, nil)
-		rows, _, err := ReverseScan(eng, keys.Span{Key: keys.Key("a"), EndKey: keys.Key("c")}, hlc.Timestamp{Wall: 2}, Limit{})
+		rows, _, err := ReverseScan(eng, keys.Span{Key: keys.Key("a"), EndKey: keys.Key("c")}, hlc.Timestamp{Wall: 2}, Limit{}, ReadOptions{})
 		if len(rows) != 1 {
 			t.Errorf("got %v, %v; want the row a", rows, err)
 		}
@@ -58,7 +58,7 @@ func TestScanReportsDamagedBlock(t *testing.T) {
 				must(errors.Join(err, f.Close()))
 			}
 		}
-		_, _, scanErr = Scan(eng, keys.Span{Key: keys.Key("a"), EndKey: keys.Key("b")}, hlc.Timestamp{Wall: 2}, Limit{})
+		_, _, scanErr = Scan(eng, keys.Span{Key: keys.Key("a"), EndKey: keys.Key("b")}, hlc.Timestamp{Wall: 2}, Limit{}, ReadOptions{})
 	})
 	for !task.Done() && s.Step() {
 	}

@@ -20,6 +20,7 @@ type oneRecord struct {
 
 func (e oneRecord) Record(kv.NodeID) liveness.Seen       { return e.seen }
 func (e oneRecord) Self() (int64, hlc.Timestamp)         { return 7, hlc.Max }
+func (e oneRecord) Failing() bool                        { return false }
 func (e oneRecord) HoldsEpoch(int64, hlc.Timestamp) bool { return true }
 
 // A lease that follows one of an epoch begins above the record that ended the epoch, also if

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"simulacrum/db/hlc"
-	"simulacrum/db/liveness"
 )
 
 // An epoch-based lease needs the liveness range. While a node's heartbeats fail, its ranges that are
@@ -17,15 +16,9 @@ import (
 //     new one has applied and ended.
 //   - The new lease ends no earlier than the old one, under which future timestamps may have been read.
 
-// heartbeatReporter is an optional interface of Epochs.
-type heartbeatReporter interface{ Failing() bool }
-
-var _ heartbeatReporter = (*liveness.Liveness)(nil)
-
 // heartbeatsFail reports whether the node cannot keep up its epoch at present.
 func (c *Config) heartbeatsFail() bool {
-	h, ok := c.Epochs.(heartbeatReporter)
-	return ok && h.Failing()
+	return c.Epochs != nil && c.Epochs.Failing()
 }
 
 // ownsLease reports whether the applied lease names r, whatever its status.

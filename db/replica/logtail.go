@@ -7,7 +7,9 @@ type LogEntry struct {
 	Index, Term uint64
 	Committed   bool
 	// Command summarizes Data, the encoded entry.
-	Command, Data string
+	Command string
+	// Data belongs to the log, and must not be modified.
+	Data []byte
 }
 
 // LogTail returns up to n of the log's last entries. It reads only the entry cache, because a read
@@ -15,7 +17,7 @@ type LogEntry struct {
 func (r *Replica) LogTail(n int) []LogEntry {
 	var tail []LogEntry
 	for _, e := range r.log.cache[max(0, len(r.log.cache)-n):] {
-		tail = append(tail, LogEntry{Index: e.Index, Term: e.Term, Committed: e.Index <= r.hard.Commit, Command: describeEntry(&e), Data: string(e.Data)})
+		tail = append(tail, LogEntry{Index: e.Index, Term: e.Term, Committed: e.Index <= r.hard.Commit, Command: describeEntry(&e), Data: e.Data})
 	}
 	return tail
 }

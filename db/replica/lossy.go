@@ -4,8 +4,6 @@ import (
 	"time"
 
 	"go.etcd.io/raft/v3"
-
-	"simulacrum/db/liveness"
 )
 
 // Over lossy links, enough heartbeats arrive to keep a node's leaderships and leases, while its writes
@@ -20,11 +18,6 @@ type commitWatch struct {
 	index uint64
 	ticks int
 }
-
-// epochResigner is an optional interface of Epochs.
-type epochResigner interface{ Resign() }
-
-var _ epochResigner = (*liveness.Liveness)(nil)
 
 // hasLossyLinks reports whether the voters to which r has lossy links make a quorum without it.
 func (r *Replica) hasLossyLinks() bool {
@@ -61,12 +54,11 @@ func (r *Replica) abdicateIfLossy() {
 
 // resignEpoch ends the node's epoch if r's lease depends on it. A transfer of the lease would need a commit.
 func (r *Replica) resignEpoch() {
-	resigner, ok := r.cfg.Epochs.(epochResigner)
-	if !ok || !r.ownsLease() || r.state.Lease.Epoch == 0 {
+	if r.cfg.Epochs == nil || !r.ownsLease() || r.state.Lease.Epoch == 0 {
 		return
 	}
 	if epoch, _ := r.cfg.Epochs.Self(); epoch == r.state.Lease.Epoch {
-		resigner.Resign()
+		r.cfg.Epochs.Resign()
 	}
 }
 

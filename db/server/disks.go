@@ -156,7 +156,7 @@ func (s *Server) bootstrap(t env.Task, d *localStore) error {
 		return err
 	}
 	b := d.engine.NewBatch()
-	store.BootstrapWith(b, d.id, s.cfg.Ranges, s.cfg.Initial)
+	store.Bootstrap(b, d.id, s.cfg.Ranges, s.cfg.Initial)
 	b.Put(bootstrapKey, mark)
 	return d.engine.CommitDurably(t, b, "server: bootstrap")
 }
@@ -190,7 +190,7 @@ func (s *Server) openStore(t env.Task, id kv.StoreID, incarnation uint32, e env.
 	return store.Open(t, store.Config{
 		Env: e, Engine: engine, Clock: s.clock, NodeID: s.cfg.NodeID, StoreID: id, Incarnation: incarnation, Version: &s.gate,
 		Transport: (*transport)(s), Cluster: (*clusterView)(s), Observer: s.cfg.Observer, Sender: (*anywhere)(s), DB: s.db,
-		Interceptors: s.cfg.RaftInterceptors, Receiver: s.rpc, Links: (*transport)(s),
+		Interceptors: s.cfg.RaftInterceptors, Deaf: s.rpc.Deaf, LossyLink: (*transport)(s).Lossy,
 	})
 }
 

@@ -9,9 +9,7 @@ import (
 	"simulacrum/sim/env"
 )
 
-var _ conn.GatewayDirectory = (*topology)(nil)
-
-// Gateways implements conn.GatewayDirectory. It reads the records, because gossip may lack a node
+// Gateways implements conn.Topology. It reads the records, because gossip may lack a node
 // that has just joined.
 func (s *topology) Gateways(t env.Task) (all []conn.Gateway, err error) {
 	if err := s.liveness.ReadAll(t); err != nil {
@@ -25,8 +23,8 @@ func (s *topology) Gateways(t env.Task) (all []conn.Gateway, err error) {
 	return all, nil
 }
 
-// Address implements conn.GatewayDirectory.
+// Address implements conn.Topology.
 func (s *topology) Address(n kv.NodeID) string { return s.peers.address(n) }
 
-// LivenessExpiry implements conn.GatewayDirectory.
+// LivenessExpiry implements conn.Topology.
 func (s *topology) LivenessExpiry() time.Duration { return s.liveness.Expiry() }

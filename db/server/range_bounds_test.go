@@ -38,7 +38,7 @@ func TestSnapshotAcrossSplitClearsRightSide(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.until(3*time.Minute, "n3 does not catch up", func() bool { return s.Store().Replica(2).Desc().EndKey.Equal(at) })
-	if v, err := mvcc.Get(s.Engine(), dialogueKey("d"), hlc.Max); v.Exists || err != nil {
+	if v, err := mvcc.Get(s.Engine(), dialogueKey("d"), hlc.Max, mvcc.ReadOptions{}); v.Exists || err != nil {
 		t.Errorf("a key outside of all replicas: %v, %v", v, err)
 	}
 }

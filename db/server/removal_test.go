@@ -325,7 +325,7 @@ func TestRemovedThoughTheIndexIsLocked(t *testing.T) {
 	})
 	w.node(1).kill()
 	meta := keys.Meta2Key(dialogueKey("m"))
-	if _, err := mvcc.GetWith(w.node(2).server.Engine(), meta, hlc.Max, mvcc.ReadOptions{}); err == nil {
+	if _, err := mvcc.Get(w.node(2).server.Engine(), meta, hlc.Max, mvcc.ReadOptions{}); err == nil {
 		t.Fatalf("the coordinator left no intent at %s", meta)
 	}
 	cut.Heal()

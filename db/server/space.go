@@ -6,9 +6,7 @@ import (
 	"simulacrum/db/store"
 )
 
-var _ store.SpaceView = (*clusterView)(nil)
-
-// Fullness implements store.SpaceView.
+// Fullness implements store.ClusterView.
 func (v *clusterView) Fullness(id kv.StoreID) store.Fullness {
 	d, ok := v.stores.known[id]
 	if !ok {
@@ -17,13 +15,13 @@ func (v *clusterView) Fullness(id kv.StoreID) store.Fullness {
 	return v.stores.reserve.Fullness(d.Capacity.Capacity, d.Capacity.Available)
 }
 
-// Offline implements store.SpaceView.
+// Offline implements store.ClusterView.
 func (v *clusterView) Offline(id kv.StoreID) bool {
 	d, ok := v.stores.known[id]
 	return ok && isOffline(d.StoreDescriptor)
 }
 
-// PublishCapacity implements store.SpaceView.
+// PublishCapacity implements store.ClusterView.
 func (v *clusterView) PublishCapacity(id kv.StoreID) {
 	if v.gossip == nil || v.stopping {
 		return

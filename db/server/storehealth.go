@@ -56,5 +56,5 @@ func (s *Server) appendRoundTrips(trips []roundTrip) []roundTrip {
 	return trips
 }
 
-// Lossy implements store.Links.
+// Lossy reports whether the link to a node seems to lose many messages.
 func (tr *transport) Lossy(to kv.NodeID) bool { return tr.rpc.Lossy(tr.peers.address(to)) }

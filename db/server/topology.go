@@ -49,7 +49,7 @@ func (s *topology) Locality(n kv.NodeID) string {
 	return node.Locality.String()
 }
 
-// Knows implements conn.Members.
+// Knows implements conn.Topology.
 func (s *topology) Knows(n kv.NodeID) bool {
 	node, _ := s.gossip.LastNode(n)
 	return n == s.cfg.NodeID || node != nil || s.peers.known[n].desc != nil

@@ -230,6 +230,11 @@ func (w *allocWorld) Wanted() *placement.Layout { return w.wanted }
 // AskWanted implements ClusterView.
 func (w *allocWorld) AskWanted() {}
 
+// No disk of this world fills up or fails.
+func (w *allocWorld) Fullness(kv.StoreID) Fullness { return HasSpace }
+func (w *allocWorld) Offline(kv.StoreID) bool      { return false }
+func (w *allocWorld) PublishCapacity(kv.StoreID)   {}
+
 // Told implements ClusterView.
 func (w *allocWorld) Told(s kv.StoreID) hlc.Timestamp { return w.stores[s-1].told }
 

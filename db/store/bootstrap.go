@@ -17,16 +17,11 @@ import (
 // all others.
 var bootstrapTime = hlc.Timestamp{Wall: 1}
 
-// Bootstrap adds the writes that make the given store's part of a new cluster whose
-// ranges are descs: for each of its replicas an empty state, at the same index on
-// all replicas, and the descriptor; and, where it has the ranges that hold them,
-// the records by which ranges are found, and the count of ranges.
-func Bootstrap(b *storage.Batch, store kv.StoreID, descs []*kv.RangeDescriptor) {
-	BootstrapWith(b, store, descs, nil)
-}
-
-// BootstrapWith is Bootstrap for ranges that start with data, which ImportInitial has written.
-func BootstrapWith(b *storage.Batch, store kv.StoreID, descs []*kv.RangeDescriptor, initial map[kv.RangeID]InitialData) {
+// Bootstrap adds the writes that create a store's part of a new cluster with the ranges descs. Each
+// replica gets its descriptor and a state at the same index as its peers. The ranges that hold them
+// also get the addressing records and the count of ranges. initial describes the ranges whose data
+// ImportInitial has written.
+func Bootstrap(b *storage.Batch, store kv.StoreID, descs []*kv.RangeDescriptor, initial map[kv.RangeID]InitialData) {
 	for _, d := range descs {
 		rd, ok := d.Replica(store)
 		if !ok {

@@ -24,4 +24,10 @@ type ClusterView interface {
 	Wanted() *placement.Layout
 	// AskWanted finds out what is wanted, if that is not known, before somebody says it.
 	AskWanted()
+	// Fullness returns the level that a store has published last.
+	Fullness(kv.StoreID) Fullness
+	// Offline reports whether a store has published that its disk has failed or stalled.
+	Offline(kv.StoreID) bool
+	// PublishCapacity gossips the capacity of a local store at once.
+	PublishCapacity(kv.StoreID)
 }

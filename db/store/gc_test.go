@@ -259,7 +259,7 @@ func TestGCPace(t *testing.T) {
 		if st := n.store.Replica(1).State(); st.GCThreshold.IsEmpty() || st.Stats.Versions != st.Stats.Live {
 			t.Fatalf("n%d: %s, %+v", n.id, st, st.Stats)
 		}
-		if v, err := mvcc.Get(n.engine, key("a"), hlc.Max); err != nil || string(v.Bytes) != "2" {
+		if v, err := mvcc.Get(n.engine, key("a"), hlc.Max, mvcc.ReadOptions{}); err != nil || string(v.Bytes) != "2" {
 			t.Fatal(v, err)
 		}
 	}

@@ -140,7 +140,7 @@ func (n *node) start(bootstrap bool) {
 		}
 		if bootstrap {
 			b := eng.NewBatch()
-			Bootstrap(b, kv.StoreID(n.id), n.c.descs)
+			Bootstrap(b, kv.StoreID(n.id), n.c.descs, nil)
 			var synced env.Promise[struct{}]
 			eng.Commit(b, true, func() { synced.Resolve(struct{}{}, nil) })
 			if _, err := synced.Wait(t, "bootstrap", -1); err != nil {

@@ -44,15 +44,13 @@ func (s *Store) Slow() bool { return s.disk.slow }
 func (m *diskMonitor) init(s *Store) {
 	m.s = s
 	s.rcfg.Health.InDoubt = m.inDoubt
-	if s.cfg.Links != nil {
-		s.rcfg.Health.LossyLink = s.cfg.Links.Lossy
-	}
+	s.rcfg.Health.LossyLink = s.cfg.LossyLink
 }
 
 // inDoubt implements replica.Health.InDoubt.
 func (m *diskMonitor) inDoubt() bool {
 	cfg := &m.s.cfg
-	return cfg.Engine.LogTimes().Pending >= StallTimeout/4 || cfg.Receiver != nil && cfg.Receiver.Deaf()
+	return cfg.Engine.LogTimes().Pending >= StallTimeout/4 || cfg.Deaf != nil && cfg.Deaf()
 }
 
 func (m *diskMonitor) tick() {

@@ -68,7 +68,7 @@ func (b *InitialBuilder) Cut() (InitialData, error) {
 }
 
 // ImportInitial imports the tables of the ranges that have a replica on the store. It
-// precedes the commit of BootstrapWith.
+// precedes the commit of Bootstrap.
 func ImportInitial(t env.Task, e *storage.Engine, store kv.StoreID, descs []*kv.RangeDescriptor, initial map[kv.RangeID]InitialData) error {
 	var tables []*storage.Image
 	for _, d := range descs {

@@ -142,5 +142,5 @@ func (e *placementEvents) check(id kv.RangeID, balance bool) {
 	}
 }
 
-// LeaseAcquired implements replica.LeaseListener.
+// LeaseAcquired implements replica.Host.
 func (s *Store) LeaseAcquired(r *replica.Replica) { s.allocator.events.watch(r.RangeID()) }

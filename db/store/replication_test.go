@@ -117,6 +117,7 @@ type stalledEpochs struct {
 }
 
 func (*stalledEpochs) Self() (int64, hlc.Timestamp)         { return 0, hlc.Timestamp{} }
+func (*stalledEpochs) Failing() bool                        { return false }
 func (*stalledEpochs) HoldsEpoch(int64, hlc.Timestamp) bool { return false }
 
 func (e *stalledEpochs) Heartbeat(t env.Task) error {

@@ -219,7 +219,7 @@ func TestSnapshotClears(t *testing.T) {
 	victim.start(false)
 	victim.await()
 	c.until(20*time.Second, func() bool { return installed })
-	v, err := mvcc.Get(storage.Reader(victim.engine), key("ghost"), hlc.Max)
+	v, err := mvcc.Get(storage.Reader(victim.engine), key("ghost"), hlc.Max, mvcc.ReadOptions{})
 	if err != nil || v.Exists {
 		t.Fatalf("the ghost is still there: %v %v", v, err)
 	}

@@ -136,11 +136,6 @@ func (q *splitQueue) due(r *replica.Replica) bool {
 	})
 }
 
-// SplitKey returns the key that divides the bytes of a range most evenly, or nil if there is none.
-func SplitKey(rd storage.Reader, d *kv.RangeDescriptor) (keys.Key, error) {
-	return findSplitKey(nil, rd, d)
-}
-
 // findSplitKey is SplitKey with pauses. Writes during them only make the split less even.
 func findSplitKey(pacer *scanPacer, rd storage.Reader, d *kv.RangeDescriptor) (keys.Key, error) {
 	s := d.Span()

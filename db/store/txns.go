@@ -130,7 +130,7 @@ func (x *Txns) QueryTxn(t env.Task, req *kv.QueryTxnRequest) (*kv.QueryTxnRespon
 	}
 }
 
-// ListWaiters implements concurrency.WaiterLister.
+// ListWaiters implements concurrency.Transactions.
 func (x *Txns) ListWaiters(t env.Task, spans []keys.Span) ([]kv.LockWaiter, *kv.Error) {
 	return kv.ListWaiters(t, x.sender, spans)
 }

@@ -167,7 +167,7 @@ func TestIgnoredValuesAreReported(t *testing.T) {
 		`pace = { burst-size = 2, bursts = ["2m"] }`:                             "pace.bursts has times after",
 	} {
 		d, err := Scenarios{}.Describe(requestFor(t, keys+"\n"+twoRegions))
-		if err != nil || strings.Contains(d.Warnings, "\n") || !strings.Contains(d.Warnings, want) {
+		if err != nil || len(d.Warnings) > 1 || !strings.Contains(strings.Join(d.Warnings, ""), want) {
 			t.Errorf("%s: warnings %q, error %v; want %q", keys, d.Warnings, err, want)
 		}
 	}

@@ -109,11 +109,6 @@ const (
 	classCount
 )
 
-// NumClasses is the number of classes up to ClassBatch. It is fixed, like the length of sim.Prices.
-//
-// Deprecated: Use Classes.
-const NumClasses Class = 12
-
 // Classes returns all classes of work, in order.
 func Classes() iter.Seq[Class] {
 	return func(yield func(Class) bool) {

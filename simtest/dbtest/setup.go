@@ -79,5 +79,5 @@ func colocate(s *scenarios.Scenario) {
 			trips[a.Name+"|"+b.Name] = loopback
 		}
 	}
-	s.Network.Zones, s.Network.RoundTrips = loopback, &trips
+	s.Network.Zones, s.Network.RoundTrips = loopback, trips
 }

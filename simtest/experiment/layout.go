@@ -69,7 +69,7 @@ func (c *Commands) loadLayout(v *variant, seed uint64) (*layout, error) {
 		return nil, err
 	}
 	l := &layout{Label: v.Label, Scenario: v.Scenario}
-	for warning := range strings.Lines(d.UnusedKeys) {
+	for _, warning := range d.UnusedKeys {
 		l.warnings = append(l.warnings, strings.TrimSpace(warning))
 	}
 	_, errCommon := toml.Decode(d.Scenario, &l.common)

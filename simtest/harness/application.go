@@ -10,7 +10,6 @@ import (
 // and use it. The backend's Deployment calls the application's at each stage of the run.
 type Application interface {
 	spec.Section
-	spec.NodeAssigner
 	// Probes returns those of the programs.
 	Probes() []env.Probe
 	// Prepare builds the programs, and adds their inputs, probes and checks to the backend's setup.
@@ -24,7 +23,6 @@ type Application interface {
 type ApplicationDeployment interface {
 	Deployment
 	Reporter
-	StackLister
 	// StartClient runs the application's client in a new process of a client machine.
 	StartClient(e *world.Env)
 }

@@ -2,14 +2,6 @@ package harness
 
 import "simulacrum/internal/verdict/report"
 
-// Diagnoser is a Reporter that can explain a violation in the terms of its own system. -explain
-// calls it on the original run, before any other step.
-type Diagnoser interface {
-	// Diagnose may execute further simulations while hasTime returns true. folder is where the
-	// files of Reporter.Report will be written if the diagnosis is complete.
-	Diagnose(o *Outcome, folder string, hasTime func() bool) Diagnosis
-}
-
 // Diagnosis is a system's own part of an explanation.
 type Diagnosis struct {
 	Blocks []report.TextBlock

@@ -15,14 +15,9 @@ import (
 	"simulacrum/simtest/run"
 )
 
-// FaultInjector is a Reporter whose runs have faults at statements, which the nemesis does not know.
-type FaultInjector interface {
-	InjectedFaults() []report.Fault
-}
-
 func (o *Outcome) injectedFaults() []report.Fault {
-	if injector, ok := o.Reporter.(FaultInjector); ok {
-		return injector.InjectedFaults()
+	if o.Reporter != nil {
+		return o.Reporter.InjectedFaults()
 	}
 	return nil
 }

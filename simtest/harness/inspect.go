@@ -37,22 +37,13 @@ func (r *Run) inspect() (report string, err error) {
 	return strings.TrimSuffix(report, "\n"), nil
 }
 
-// StackLister is a Deployment that may run guest programs, for -stacks.
-type StackLister interface {
-	// Stacks lists the goroutines of all running programs. It reports false if the system has no
-	// programs. It must not change the course of the run.
-	Stacks() (text string, ok bool)
-}
-
 // stacks returns the goroutines of all programs if Options.Stacks asks for them.
 func (r *Run) stacks() (string, error) {
 	if !r.opt.Stacks {
 		return "", nil
 	}
-	if lister, ok := r.Deployment.(StackLister); ok {
-		if text, ok := lister.Stacks(); ok {
-			return text, nil
-		}
+	if text, ok := r.Deployment.Stacks(); ok {
+		return text, nil
 	}
 	return "", &run.UsageError{What: "-stacks lists the goroutines of guest programs, and this scenario has no [program]", Remedy: "drop -stacks"}
 }

@@ -8,21 +8,6 @@ import (
 	"simulacrum/simtest/measure"
 )
 
-// Measurer is a Deployment with metrics of its own. Its methods must not change the run.
-type Measurer interface {
-	// Counters returns the current values of cumulative metrics, always in the same order. The
-	// harness reports how much they grew during the window.
-	Counters() []measure.Value
-	// Measure adds the system's other metrics, after the final operations.
-	Measure(*measure.Set)
-}
-
-// BatchNamer is a Reporter whose operations with several actions may not be transactions.
-type BatchNamer interface {
-	// BatchName returns the kind under which such operations are counted.
-	BatchName() string
-}
-
 // windowEnd returns the end of the measured window. Clients may work beyond the scenario's duration
 // for the liveness checks, by an amount that depends on the seed; that time is not measured.
 func (r *Run) windowEnd() time.Duration { return min(r.Duration, time.Duration(r.Scenario.Duration)) }
@@ -39,10 +24,7 @@ func (r *Run) readCounters() []measure.Value {
 		}
 		counters = append(counters, measure.Value{Key: measure.Key{Metric: measure.CrossRegionBytes}, Value: float64(bytes)})
 	}
-	if m, ok := r.Deployment.(Measurer); ok {
-		counters = append(counters, m.Counters()...)
-	}
-	return counters
+	return append(counters, r.Deployment.Counters()...)
 }
 
 // readCountersUntil stops at each end of the measured window that is due by the given time, and
@@ -67,9 +49,7 @@ func (r *Run) measureSystem() *measure.Set {
 	for i, last := range r.counters[1] {
 		s.Add(last.Metric, last.Value-r.counters[0][i].Value)
 	}
-	if m, ok := r.Deployment.(Measurer); ok {
-		m.Measure(s)
-	}
+	r.Deployment.Measure(s)
 	return s
 }
 

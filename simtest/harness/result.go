@@ -221,8 +221,8 @@ const Transaction = "transaction"
 // kindNamer returns a function that names the kind under which an operation is counted.
 func (o *Outcome) kindNamer() func(*history.Op) string {
 	several := Transaction
-	if n, ok := o.Reporter.(BatchNamer); ok {
-		several = n.BatchName()
+	if o.Reporter != nil {
+		several = o.Reporter.BatchName()
 	}
 	return func(op *history.Op) string {
 		switch {

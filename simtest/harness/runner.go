@@ -90,7 +90,7 @@ func (r Runner) Describe(q run.Request) (run.Description, error) {
 	}
 	commit := setup.guestCommit()
 	return run.Description{Commit: commit.Hash, Modified: commit.Modified, Scenario: setup.Scenario.String(), Pinned: setup.Pinned().String(), Varies: file.String() != file.AsWritten().String(),
-		Warnings: strings.Join(setup.warnings(), "\n"), UnusedKeys: strings.Join(setup.Scenario.Warnings, "\n"), GuestBuild: setup.guestBuild(), Known: setup.Known(q)}, nil
+		Warnings: setup.warnings(), UnusedKeys: setup.Scenario.Warnings, GuestBuild: setup.guestBuild(), Known: setup.Known(q)}, nil
 }
 
 // Run implements run.Runner.

@@ -4,11 +4,13 @@ import (
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/checker/history"
 	"simulacrum/internal/verdict/report"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
+	"simulacrum/simtest/measure"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )
@@ -96,6 +98,20 @@ type Deployment interface {
 	// Judge returns the system's verdicts. It may set the outcome's Deaths and Reporter. If the run
 	// was cut, it makes only the checks that need no end.
 	Judge(o *Outcome) []checker.Verdict
+	// CloseDeployment releases resources outside of the simulation.
+	CloseDeployment()
+	// Stacks lists the goroutines of all running programs. It reports false if the system has no
+	// programs. It must not change the course of the run.
+	Stacks() (text string, ok bool)
+	// DescribeWaits returns lines about locks, leases, quorums and the like. op is the operation
+	// that makes no progress, or nil. It is called under Sim.Aside, in a repetition of the run that
+	// ends afterwards.
+	DescribeWaits(op *history.Op) []string
+	// Counters returns, without changing the run, the current values of cumulative metrics, always in the same order. The
+	// harness reports how much they grew during the window.
+	Counters() []measure.Value
+	// Measure adds the system's other metrics, after the final operations.
+	Measure(*measure.Set)
 }
 
 // Driver is a Deployment that controls how virtual time passes, in order to look at its state
@@ -107,9 +123,6 @@ type Driver interface {
 	Drive(to sim.Time)
 }
 
-// Closer is a Deployment that holds resources outside of the simulation.
-type Closer interface{ CloseDeployment() }
-
 // Reporter adds what only one system knows to the result and the report of a run.
 type Reporter interface {
 	// Explain sets the Event of those violations whose origin the system can find. It returns an
@@ -120,6 +133,14 @@ type Reporter interface {
 	// Report adds to the report and returns further files for its folder. It may change the pinned
 	// scenario so that it names them.
 	Report(page *report.Report, pinned *spec.Scenario) ([]File, error)
+	// BatchName returns the kind under which operations with several actions are counted.
+	BatchName() string
+	// InjectedFaults returns the faults at statements, which the nemesis does not know.
+	InjectedFaults() []report.Fault
+	// Diagnose explains a violation in the terms of the system. -explain calls it on the original run,
+	// before any other step. It may execute further simulations while hasTime returns true. folder is where the
+	// files of Reporter.Report will be written if the diagnosis is complete.
+	Diagnose(o *Outcome, folder string, hasTime func() bool) Diagnosis
 }
 
 // File is a file in the folder of a run.

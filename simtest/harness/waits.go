@@ -12,14 +12,6 @@ import (
 	"simulacrum/sim"
 )
 
-// WaitDescriber is a Deployment that knows who holds what its tasks wait for.
-type WaitDescriber interface {
-	// DescribeWaits returns lines about locks, leases, quorums and the like. op is the operation
-	// that makes no progress, or nil. It is called under Sim.Aside, in a repetition of the run that
-	// ends afterwards.
-	DescribeWaits(op *history.Op) []string
-}
-
 // Limits of the description of a hang.
 const (
 	maxOwnTasks   = 8 // that work for the stalled operation
@@ -114,9 +106,7 @@ func (r *Run) describeWaits(op *history.Op) string {
 	if len(others) > 0 {
 		lines = append(append(lines, "Tasks of other operations:"), groupWaits(others, now)...)
 	}
-	if d, ok := r.Deployment.(WaitDescriber); ok {
-		lines = append(lines, d.DescribeWaits(op)...)
-	}
+	lines = append(lines, r.Deployment.DescribeWaits(op)...)
 	if len(lines) == 1 {
 		lines = append(lines, "No operation is waiting.")
 	}

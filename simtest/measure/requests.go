@@ -38,7 +38,7 @@ func (r Requests) firstFault() int64 {
 
 // Availability returns the verdict that describes the availability after the start-up.
 func (r Requests) Availability() checker.Verdict {
-	return checker.AvailabilityAfterStartup(r.History, r.Regions, r.firstFault())
+	return checker.Availability(r.History, r.Regions, r.firstFault())
 }
 
 // FirstAnswer returns when the system first answered a request. ok is false if it never did.

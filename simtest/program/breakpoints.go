@@ -2,7 +2,6 @@ package program
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"math/rand/v2"
@@ -108,9 +107,7 @@ func (c *compiled) withBreakpoints(patterns nemesis.Patterns) (*variant, error) 
 	}
 	defer status.Begin(translatingStatus).End()
 	program, err := c.WithBreakpoints(c.module, selected)
-	if errors.Is(err, guest.ErrNoBreakpoints) && len(names) == 0 { // drawn wildcards then have no effect
-		return &variant{program: c.Program}, nil
-	} else if err != nil {
+	if err != nil {
 		return nil, err
 	}
 	v := &variant{program: program, functions: c.functions}

@@ -78,7 +78,7 @@ func (a *application) Validate(s *spec.Scenario) (toml.Key, error) {
 	return toml.Key{"program"}, err
 }
 
-// AssignNodes implements spec.NodeAssigner. Validate reports programs that have no place.
+// AssignNodes implements spec.Section. Validate reports programs that have no place.
 func (a *application) AssignNodes(t *nemesis.Topology) {
 	for _, nodes := range [][]nemesis.Place{t.Nodes, t.Spares} {
 		for i := range nodes {
@@ -171,5 +171,5 @@ func loadWithDatabase(database run.Runner, file, text string) (run.Runner, error
 	return startupRunner{runner, library, &sync.Map{}}, nil
 }
 
-// WarnOfUnusedKeys implements spec.Warner.
+// WarnOfUnusedKeys implements spec.Section.
 func (a *application) WarnOfUnusedKeys(s *spec.Scenario, _ spec.Given) { a.Client.warnOfUnusedKeys(s) }

@@ -80,6 +80,10 @@ func load(spec *Program) (*compiled, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
+		if err := guest.CheckRuntime(module); err != nil {
+			p.Program.Close()
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
 		loaded.all = append(loaded.all, p)
 	}
 	if spec.Module == "" {
@@ -124,7 +128,7 @@ func built(spec *Program) (string, error) {
 	}
 	p := build.Program{Package: spec.Package, Tags: spec.Tags, Cover: spec.Cover, Race: spec.Race, Output: file + fmt.Sprintf(".%d", os.Getpid())}
 	p.Library = spec.Library
-	p.Constants = new(buildConstants(spec.withVersionSettings().Constants))
+	p.Constants = buildConstants(spec.withVersionSettings().Constants)
 	if filepath.IsAbs(spec.Package) {
 		p.Dir, p.Package = spec.Package, "."
 	}

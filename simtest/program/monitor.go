@@ -71,10 +71,10 @@ func (m *monitor) Verdicts() []checker.Verdict {
 // Goals implements simtest.Monitor.
 func (m *monitor) Goals() []run.EventCount { return m.assertions.goals() }
 
-// Watch implements simtest.PatternMonitor.
+// Watch implements simtest.Monitor.
 func (m *monitor) Watch(p nemesis.Patterns) { m.watched, m.matches = p, map[env.Probe]int64{} }
 
-// Matches implements simtest.PatternMonitor.
+// Matches implements simtest.Monitor.
 func (m *monitor) Matches(p env.Probe) int64 { return m.matches[p] }
 
 // countMatches records that a log line or a sync has matched some watched patterns. The nemesis is
@@ -85,7 +85,7 @@ func (m *monitor) countMatches(probes []env.Probe) {
 	}
 }
 
-// Coverage implements simtest.CoverageMonitor.
+// Coverage implements simtest.Monitor.
 func (m *monitor) Coverage() (all run.Coverage) {
 	for _, p := range m.coverage.Packages() {
 		all = append(all, run.PackageCoverage{Hash: p.Hash, Executed: slices.Clone(p.Executed), Blocks: p.Blocks})

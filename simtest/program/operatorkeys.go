@@ -131,7 +131,7 @@ func (c *operatorSection) Complete(s *spec.Scenario, given spec.Given) {
 	}
 }
 
-// AssignNodes implements spec.NodeAssigner.
+// AssignNodes implements spec.Section.
 func (c *operatorSection) AssignNodes(t *nemesis.Topology) {
 	if len(c.Operations) == 0 { // a test in Go may have set System.Operator
 		return
@@ -143,7 +143,7 @@ func (c *operatorSection) AssignNodes(t *nemesis.Topology) {
 	}
 }
 
-// WarnOfUnusedKeys implements spec.Warner.
+// WarnOfUnusedKeys implements spec.Section.
 func (c *operatorSection) WarnOfUnusedKeys(s *spec.Scenario, _ spec.Given) {
 	if !c.isUsed() && !reflect.ValueOf(c.Operator).IsZero() {
 		s.Warn("[operator] has no effect without [operations], [roles] or [replicas]")

@@ -82,7 +82,7 @@ func (c *section[P]) Complete(s *spec.Scenario, given spec.Given) {
 // NeedsNoClients implements spec.Clientless.
 func (c *section[P]) NeedsNoClients() bool { return isZero(c.Client, c.Checks) }
 
-// WarnOfUnusedKeys implements spec.Warner.
+// WarnOfUnusedKeys implements spec.Section.
 func (c *section[P]) WarnOfUnusedKeys(s *spec.Scenario, given spec.Given) {
 	if given("system") && spec.SystemName(s.String()) != s.Name {
 		s.Warn("system has no effect in a scenario with [program]")
@@ -101,7 +101,7 @@ func isZero(client Requests, checks Checks) bool {
 	return reflect.ValueOf(client).IsZero() && checks == Checks{}
 }
 
-// AssignNodes implements spec.NodeAssigner. Validate reports programs that do not fit.
+// AssignNodes implements spec.Section. Validate reports programs that do not fit.
 func (c *section[P]) AssignNodes(t *nemesis.Topology) {
 	all, isList := c.programs()
 	if isList {

@@ -17,6 +17,7 @@ import (
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
+	metrics "simulacrum/simtest/measure"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 	"simulacrum/simtest/world"
@@ -73,6 +74,8 @@ type workload struct {
 func (w *workload) tune(what string)                                 { w.Tuning = append(w.Tuning, what) }
 func (w *workload) Complete(*spec.Scenario, spec.Given)              {}
 func (w *workload) Validate(*spec.Scenario) (toml.Key, error)        { return nil, nil }
+func (w *workload) AssignNodes(*nemesis.Topology)                    {}
+func (w *workload) WarnOfUnusedKeys(*spec.Scenario, spec.Given)      {}
 func (w *workload) UnpinWorkload()                                   { w.Requests = "" }
 func (w *workload) AlignWorkload() bool                              { return w.Requests == "alike" }
 func (w *workload) ReseedWorkload(uint64)                            { w.tune("reseed") }
@@ -95,7 +98,8 @@ type guests struct {
 	Package      string `toml:"package"`
 }
 
-func (g *guests) GuestPaths() []*string { return []*string{&g.Package} }
+func (g *guests) AssignNodes(*nemesis.Topology) {}
+func (g *guests) GuestPaths() []*string         { return []*string{&g.Package} }
 
 func (y *toy) Scenarios() []string    { return []string{"toy"} }
 func (y *toy) Catalog() []run.Section { return nil }
@@ -219,3 +223,14 @@ func (d *toyRun) PinsReached() []string                                         
 func (d *toyRun) Explain(*harness.Outcome) error                                { return nil }
 func (d *toyRun) Summarize(*run.Result)                                         {}
 func (d *toyRun) Report(*report.Report, *spec.Scenario) ([]harness.File, error) { return nil, nil }
+
+func (*toyRun) CloseDeployment()                   {}
+func (*toyRun) Stacks() (string, bool)             { return "", false }
+func (*toyRun) DescribeWaits(*history.Op) []string { return nil }
+func (*toyRun) Counters() []metrics.Value          { return nil }
+func (*toyRun) Measure(*metrics.Set)               {}
+func (*toyRun) BatchName() string                  { return harness.Transaction }
+func (*toyRun) InjectedFaults() []report.Fault     { return nil }
+func (*toyRun) Diagnose(*harness.Outcome, string, func() bool) harness.Diagnosis {
+	return harness.Diagnosis{}
+}

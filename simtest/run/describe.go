@@ -7,8 +7,8 @@ type Description struct {
 	Scenario string // with the defaults filled in
 	Pinned   string // also with the draws of the request's seed
 	// Warnings are those of Result.Warnings that are known before the run, and UnusedKeys those about
-	// keys which the run ignores or replaces. Both have one on each line, so that the struct is comparable.
-	Warnings, UnusedKeys string
+	// keys which the run ignores or replaces.
+	Warnings, UnusedKeys []string
 	// Known are the findings that the scenario and the request name as known.
 	Known Known
 	// GuestBuild describes the build of the scenario's guest programs; "" if it has none.

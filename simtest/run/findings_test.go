@@ -184,7 +184,7 @@ func TestEachProblemOfACheckHasItsKind(t *testing.T) {
 
 func TestKnownAnomalyDoesNotExcuseItsBurst(t *testing.T) {
 	r := judged(symptoms(10, 11, 12, 13))
-	if f := r.Findings[0]; f.Name != burstName || Known("promise 0").Exit(r) != ExitSafety {
+	if f := r.Findings[0]; f.Name != burstName || (Known{"promise 0"}).Exit(r) != ExitSafety {
 		t.Errorf("got %+v", f)
 	}
 }
@@ -220,7 +220,7 @@ func TestBurstDatesADivergence(t *testing.T) {
 }
 
 func TestKnownFindingsLeaveTheRestOfTheVerdict(t *testing.T) {
-	known := Known("").With("GOES BACK")
+	known := Known(nil).With("GOES BACK")
 	watch := violation("watch", 1, "a watch goes back")
 	for _, c := range []struct {
 		other Verdict

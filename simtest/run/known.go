@@ -6,33 +6,28 @@ import (
 )
 
 // Known lists the findings that a user knows of, from the key known of a scenario and from -known. Each
-// line is a part of a finding's name, in upper or lower case. It is a string, so that a Request is comparable.
-type Known string
+// entry is a part of a finding's name, in upper or lower case.
+type Known []string
 
-// With returns the list with further entries.
+// With returns a copy of the list with further entries.
 func (k Known) With(entries ...string) Known {
-	all := k.Entries()
+	all := slices.Clone(k)
 	for _, entry := range entries {
-		if !slices.Contains(all, entry) {
+		if entry != "" && !slices.Contains(all, entry) { // an empty entry would match every finding
 			all = append(all, entry)
 		}
 	}
-	return Known(strings.Join(all, "\n"))
-}
-
-// Entries returns the lines of the list.
-func (k Known) Entries() []string {
-	return strings.FieldsFunc(string(k), func(r rune) bool { return r == '\n' })
+	return all
 }
 
 // Has reports whether an entry matches the name of a finding.
 func (k Known) Has(name string) bool {
-	return slices.ContainsFunc(k.Entries(), func(entry string) bool { return strings.Contains(strings.ToLower(name), strings.ToLower(entry)) })
+	return slices.ContainsFunc(k, func(entry string) bool { return strings.Contains(strings.ToLower(name), strings.ToLower(entry)) })
 }
 
 // Flags returns the list as arguments of a command line, each with a leading space.
 func (k Known) Flags() (flags string) {
-	for _, entry := range k.Entries() {
+	for _, entry := range k {
 		flags += " -known " + Quote(entry)
 	}
 	return flags

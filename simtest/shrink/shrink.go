@@ -74,7 +74,7 @@ func leastOf(c *output.Console, runner run.Runner, q run.Request, isStored bool,
 		return &Small{q, whole, true}, nil
 	}
 	description, _ := run.Describe(runner, q) // a runner need not be a Describer
-	goal := GoalOf(whole, q.Known.With(description.Known.Entries()...))
+	goal := GoalOf(whole, q.Known.With(description.Known...))
 	start, runs := c.Now(), 0
 	var mu sync.Mutex
 	least, err := runner.Shrink(q, goesOn, func(r *run.Result) bool {
@@ -112,9 +112,6 @@ func leastOf(c *output.Console, runner run.Runner, q run.Request, isStored bool,
 	r.Notes, r.Unreached = append([]string{story}, r.Notes...), nil // little is reached by what is small
 	return &Small{small, r, all}, nil
 }
-
-// Alike reports whether run b fails like run a: see Goal.IsMet.
-func Alike(a, b *run.Result) bool { return GoalOf(a, "").IsMet(b) }
 
 // FailedChecks returns the checks that account for a run's exit code.
 func FailedChecks(r *run.Result) (checks []string) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -74,22 +73,6 @@ func (h Hardware) overlay(top *Hardware) Hardware {
 		Bandwidth: cmp.Or(top.Bandwidth, named.Bandwidth, h.Bandwidth),
 		Disk:      cmp.Or(top.Disk, h.Disk), Speed: cmp.Or(top.Speed, h.Speed), Sync: cmp.Or(top.Sync, h.Sync),
 	}
-}
-
-// NodeHardware is like HardwareByRegion, but sets the field Prices instead of PriceTable.
-//
-// Deprecated: Use HardwareByRegion.
-func (s *Scenario) NodeHardware() map[string]world.NodeHardware {
-	all := s.HardwareByRegion()
-	for _, region := range slices.Sorted(maps.Keys(all)) {
-		node := all[region]
-		for class := range env.NumClasses {
-			node.Prices[class] = node.PriceTable.Price(class)
-		}
-		node.PriceTable = nil
-		all[region] = node
-	}
-	return all
 }
 
 // HardwareByRegion returns the hardware of the nodes by region, or nil if the scenario does not

@@ -27,9 +27,6 @@ func TestRegionReplacesHardwareKeyByKey(t *testing.T) {
 			t.Errorf("class %d costs %d at half speed, want %d", c, b.PriceTable.Price(c), want)
 		}
 	}
-	if old := s.NodeHardware()["b"]; old.PriceTable != nil || old.Prices[env.ClassRow] != b.PriceTable.Price(env.ClassRow) {
-		t.Errorf("NodeHardware of region b: %+v", old)
-	}
 }
 
 func TestSyncScalesTheDiskProfile(t *testing.T) {

@@ -55,9 +55,9 @@ func (s *Scenario) distances(base network.Config) network.Config {
 	cfg.LocalRTT = cmp.Or(time.Duration(n.Local), base.LocalRTT)
 	if n.RoundTrips != nil {
 		cfg.Trips = nil
-		for _, pair := range slices.Sorted(maps.Keys(*n.RoundTrips)) {
+		for _, pair := range slices.Sorted(maps.Keys(n.RoundTrips)) {
 			a, b, _ := strings.Cut(pair, "|")
-			cfg.Trips = append(cfg.Trips, network.Trip{A: strings.TrimSpace(a), B: strings.TrimSpace(b), RTT: time.Duration((*n.RoundTrips)[pair])})
+			cfg.Trips = append(cfg.Trips, network.Trip{A: strings.TrimSpace(a), B: strings.TrimSpace(b), RTT: time.Duration(n.RoundTrips[pair])})
 		}
 		cfg.Trips = append(cfg.Trips, base.Trips...)
 	}
@@ -74,18 +74,18 @@ func (s *Scenario) KeepRegions(n int) {
 		return
 	}
 	places := s.Topology.locations()
-	maps.DeleteFunc(*s.Network.RoundTrips, func(pair string, _ Duration) bool {
+	maps.DeleteFunc(s.Network.RoundTrips, func(pair string, _ Duration) bool {
 		a, b, _ := strings.Cut(pair, "|")
 		return !slices.Contains(places, strings.TrimSpace(a)) || !slices.Contains(places, strings.TrimSpace(b))
 	})
-	if len(*s.Network.RoundTrips) == 0 {
+	if len(s.Network.RoundTrips) == 0 {
 		s.Network.RoundTrips = nil
 	}
 }
 
 // lists reports whether [network.round-trips] has an entry for two locations.
 func (n Network) lists(a, b string) bool {
-	return n.RoundTrips != nil && slices.ContainsFunc(slices.Sorted(maps.Keys(*n.RoundTrips)), func(pair string) bool {
+	return n.RoundTrips != nil && slices.ContainsFunc(slices.Sorted(maps.Keys(n.RoundTrips)), func(pair string) bool {
 		x, y, _ := strings.Cut(pair, "|")
 		x, y = strings.TrimSpace(x), strings.TrimSpace(y)
 		return x == a && y == b || x == b && y == a
@@ -114,7 +114,7 @@ func (s *Scenario) pinnedNetwork(base network.Config) Network {
 	later := withStableRoutes(now)
 	trips := map[string]Duration{}
 	if n.RoundTrips != nil {
-		maps.Copy(trips, *n.RoundTrips)
+		maps.Copy(trips, n.RoundTrips)
 	}
 	for i, a := range s.Topology.Regions {
 		for _, b := range s.Topology.Regions[i+1:] {
@@ -126,7 +126,7 @@ func (s *Scenario) pinnedNetwork(base network.Config) Network {
 		}
 	}
 	if len(trips) > 0 {
-		n.RoundTrips = &trips
+		n.RoundTrips = trips
 	}
 	return n
 }
@@ -149,7 +149,7 @@ func (s *Scenario) validateNetwork() (toml.Key, error) {
 	}
 	places := s.Topology.locations()
 	seen := map[string]string{}
-	for _, pair := range slices.Sorted(maps.Keys(*n.RoundTrips)) {
+	for _, pair := range slices.Sorted(maps.Keys(n.RoundTrips)) {
 		key := toml.Key{"network", "round-trips", pair}
 		a, b, ok := strings.Cut(pair, "|")
 		a, b = strings.TrimSpace(a), strings.TrimSpace(b)
@@ -158,7 +158,7 @@ func (s *Scenario) validateNetwork() (toml.Key, error) {
 				return key, fmt.Errorf("%q: there is no %q in this topology: there are %s", pair, p, strings.Join(places, ", "))
 			}
 		}
-		rtt := (*n.RoundTrips)[pair]
+		rtt := n.RoundTrips[pair]
 		switch {
 		case !ok:
 			return key, fmt.Errorf("%q: name two regions, zones or racks, such as \"us-east|europe-west\" or \"us-east/a|us-east/b\"", pair)

@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"strings"
 
+	"simulacrum/nemesis"
+
 	"github.com/BurntSushi/toml"
 )
 
@@ -56,6 +58,10 @@ type Section interface {
 	// Validate returns the first key that is wrong, and an error with the remedy. It is called only
 	// if the common sections are valid.
 	Validate(s *Scenario) (toml.Key, error)
+	// AssignNodes sets Program and Versions of the nodes, and adds the machines of an application.
+	AssignNodes(t *nemesis.Topology)
+	// WarnOfUnusedKeys calls Scenario.Warn for each such key of a valid file.
+	WarnOfUnusedKeys(s *Scenario, given Given)
 }
 
 // Given reports whether a file sets a key, such as ("faults", "to").
@@ -173,8 +179,8 @@ type Network struct {
 	Racks   Duration `toml:"between-racks,omitzero" effect:"event"` // within a zone; omitted: 0.1 ms
 	Local   Duration `toml:"within-zone,omitzero" effect:"event"`   // and within a rack, if there are racks; omitted: 0.1 ms
 	// RoundTrips are those between specific regions, zones or racks, keyed by "us-east|europe-west"
-	// or "us-east/a|us-east/b". It is a pointer so that Network stays comparable.
-	RoundTrips *map[string]Duration `toml:"round-trips,omitempty" effect:"event"`
+	// or "us-east/a|us-east/b".
+	RoundTrips map[string]Duration `toml:"round-trips,omitempty" effect:"event"`
 }
 
 // Knobs are the tunables of the system under test.

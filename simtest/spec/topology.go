@@ -15,12 +15,6 @@ type RangeCounter interface {
 	InitialRanges() int
 }
 
-// NodeAssigner is implemented by the Section of a system whose nodes run different programs or versions.
-type NodeAssigner interface {
-	// AssignNodes sets Program and Versions of the nodes, and adds the machines of an application.
-	AssignNodes(t *nemesis.Topology)
-}
-
 // Clientless is implemented by the Section of a system that can be judged without clients.
 type Clientless interface {
 	// NeedsNoClients reports whether the scenario may have none.
@@ -56,9 +50,7 @@ func (s *Scenario) Places() nemesis.Topology {
 		}
 	}
 	for _, section := range s.Sections {
-		if assigner, ok := section.(NodeAssigner); ok {
-			assigner.AssignNodes(&t)
-		}
+		section.AssignNodes(&t)
 	}
 	return t
 }

@@ -16,7 +16,7 @@ func variedScenario() *Scenario {
 		Name: "varied", Duration: Duration(time.Minute), Settle: Duration(time.Minute), Checks: Checks{Liveness: Duration(time.Second)},
 		Clocks: Clocks{MaxOffset: Duration(time.Second)}, Faults: Faults{Strength: 1, To: Duration(time.Minute), Expect: ExpectSafe},
 		Vary:    Variation{MinNodes: 3, MinClients: 2, Distances: true},
-		Network: Network{RoundTrips: &map[string]Duration{"west | east": Duration(time.Second)}},
+		Network: Network{RoundTrips: map[string]Duration{"west | east": Duration(time.Second)}},
 	}
 	for _, name := range []string{"east", "west", "north"} {
 		s.Topology.Regions = append(s.Topology.Regions, Region{Name: name, Zones: []string{"a", "b"}, Nodes: 2, Clients: 5})
@@ -43,7 +43,7 @@ func TestVariationDrawsMostlySmallClusters(t *testing.T) {
 			}
 			continue
 		}
-		trips := *drawn.Network.RoundTrips
+		trips := drawn.Network.RoundTrips
 		if len(trips) != 3 || trips["west | east"] != Duration(time.Second) || trips["east|north"] > Duration(farRegions.max) || len(r.Topology.Clients) > 2+maxExtraClients {
 			t.Fatalf("seed %d:\n%s", seed, drawn)
 		}
@@ -59,7 +59,7 @@ func TestVariationDrawsMostlySmallClusters(t *testing.T) {
 func TestSomeSmallClustersAreFarApart(t *testing.T) {
 	s, far := variedScenario(), 0
 	for seed := range uint64(200) {
-		if (*s.Resolve(seed, "test").Scenario.Network.RoundTrips)["east|north"] > Duration(nearRegions.max) {
+		if (s.Resolve(seed, "test").Scenario.Network.RoundTrips)["east|north"] > Duration(nearRegions.max) {
 			far++
 		}
 	}
@@ -96,7 +96,7 @@ func TestDenseSeedsAreStorms(t *testing.T) {
 		}
 		dense++
 		shape := r.drawShape(r.CompleteBounds(nemesis.Bounds{Failover: time.Second}))
-		trip := (*r.Scenario.Network.RoundTrips)["east|north"]
+		trip := (r.Scenario.Network.RoundTrips)["east|north"]
 		if shape != nemesis.Storm || len(r.Topology.Nodes) != 3 || trip > Duration(nearRegions.max) {
 			t.Fatalf("seed %d has the shape %s:\n%s", seed, shape, r.Scenario)
 		}

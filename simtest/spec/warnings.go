@@ -8,12 +8,6 @@ import (
 	"simulacrum/sim/network"
 )
 
-// Warner is implemented by a Section with keys that can be valid and still have no effect.
-type Warner interface {
-	// WarnOfUnusedKeys calls Scenario.Warn for each such key of a valid file.
-	WarnOfUnusedKeys(s *Scenario, given Given)
-}
-
 // Warn adds a warning, unless the scenario has it already.
 func (s *Scenario) Warn(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); !slices.Contains(s.Warnings, text) {
@@ -63,9 +57,7 @@ func (s *Scenario) warnOfUnusedKeys(defaults *Scenario, given Given) {
 		s.warnOfZeroHardware(given, r.Hardware, "topology", "region", Element(i), "hardware")
 	}
 	for _, section := range s.Sections {
-		if w, ok := section.(Warner); ok {
-			w.WarnOfUnusedKeys(s, given)
-		}
+		section.WarnOfUnusedKeys(s, given)
 	}
 }
 

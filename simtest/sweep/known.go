@@ -10,7 +10,7 @@ import (
 
 // known returns the findings that a scenario or the flags name as known.
 func (s *sweeping) known(scenario string) run.Known {
-	return s.opts.Known.With(s.describe(scenario).Known.Entries()...)
+	return s.opts.Known.With(s.describe(scenario).Known...)
 }
 
 // isNewFailure reports whether a run fails the sweep, which its known findings do not.
@@ -47,8 +47,8 @@ func (s *sweeping) excuseKnown(sum *summary) {
 		return
 	}
 	for _, t := range sum.Scenarios {
-		for _, entry := range s.known(t.Scenario).Entries() {
-			if !slices.ContainsFunc(seen, run.Known(entry).Has) && !slices.Contains(sum.KnownNotSeen, entry) {
+		for _, entry := range s.known(t.Scenario) {
+			if !slices.ContainsFunc(seen, run.Known{entry}.Has) && !slices.Contains(sum.KnownNotSeen, entry) {
 				sum.KnownNotSeen = append(sum.KnownNotSeen, entry)
 			}
 		}

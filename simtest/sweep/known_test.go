@@ -61,10 +61,10 @@ func TestKnownFindingsAndFailFast(t *testing.T) {
 		{name: "a frequent finding hides no other", exit: run.ExitSafety, want: []string{"in 7 of 7 runs: seeds 1,2,3,4,5,6,...", "in 2 of 7 runs: seeds 3,6"}},
 		{name: "a new finding fails", args: []string{"-known", "too early"}, exit: run.ExitSafety,
 			want: []string{"seed 1: known safety violation", "in 7 of 7 runs", "an event\") failed\nsimulate -scenario two -seed 3 -known 'too early'"}},
-		{name: "known ones do not", known: "misses an event", args: []string{"-known", "too early"}, want: []string{"7 runs: ok, apart from known findings"}},
-		{name: "an absent one is reported", known: "a lease ends", exit: run.ExitSafety, want: []string{`the known finding "a lease ends" did not occur in 7 runs`}},
+		{name: "known ones do not", known: run.Known{"misses an event"}, args: []string{"-known", "too early"}, want: []string{"7 runs: ok, apart from known findings"}},
+		{name: "an absent one is reported", known: run.Known{"a lease ends"}, exit: run.ExitSafety, want: []string{`the known finding "a lease ends" did not occur in 7 runs`}},
 		{name: "stop at once", args: []string{"-fail-fast"}, exit: run.ExitSafety, want: []string{"6 runs were skipped: -fail-fast"}},
-		{name: "stop at a new finding", known: "too early", args: []string{"-fail-fast"}, exit: run.ExitSafety, want: []string{"4 runs were skipped: -fail-fast"}},
+		{name: "stop at a new finding", known: run.Known{"too early"}, args: []string{"-fail-fast"}, exit: run.ExitSafety, want: []string{"4 runs were skipped: -fail-fast"}},
 	} {
 		text, exit := sweepRunner(t, hiddenBug{known: c.known}, c.args...)
 		for _, want := range c.want {
@@ -85,7 +85,7 @@ func TestFailFastSeesStoredFailures(t *testing.T) {
 
 func TestKnownFindingsAreSkippedTestsAndStillViolations(t *testing.T) {
 	out := t.TempDir()
-	sweepRunner(t, hiddenBug{known: "too early"}, "-out", out, "-junit", filepath.Join(out, "junit.xml"))
+	sweepRunner(t, hiddenBug{known: run.Known{"too early"}}, "-out", out, "-junit", filepath.Join(out, "junit.xml"))
 	for file, want := range map[string]string{"junit.xml": `tests="7" failures="2"`, markdownName: "known safety violation", pageName: "it is known"} {
 		if text, err := os.ReadFile(filepath.Join(out, file)); err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("%s lacks %q: %v", file, want, err)

@@ -86,7 +86,7 @@ func (s *sweeping) describe(scenario string) run.Description {
 // inputWarnings returns the warnings about the sweep's scenarios that are known before any run.
 func (s *sweeping) inputWarnings() (warnings []string) {
 	for _, scenario := range s.opts.Scenarios {
-		for warning := range strings.Lines(s.describe(scenario).Warnings) {
+		for _, warning := range s.describe(scenario).Warnings {
 			warnings = append(warnings, scenario+": "+strings.TrimSpace(warning))
 		}
 	}

@@ -142,11 +142,7 @@ func inspect(r *harness.Run, db Database, machine string, rangeID int64) state {
 
 // goroutineTable returns the goroutines of guest programs, and reports whether the run has any guests.
 func goroutineTable(r *harness.Run) (t Table, ok bool) {
-	lister, ok := r.Deployment.(harness.StackLister)
-	if !ok {
-		return t, false
-	}
-	text, ok := lister.Stacks()
+	text, ok := r.Deployment.Stacks()
 	t = Table{Title: "Goroutines", Columns: []string{"node", "goroutines"}}
 	all := places(r.Topology)
 	for line := range strings.Lines(text) {

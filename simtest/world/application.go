@@ -88,8 +88,6 @@ type combined struct {
 	application    *World
 }
 
-var _ nemesis.Upgrader = (*combined)(nil)
-
 func (c *combined) isApplication(name string) bool {
 	e := c.application.endpoints[name]
 	return e != nil && e.machine.Disk != nil
@@ -115,7 +113,7 @@ func (c *combined) Disk(name string, f nemesis.DiskFault) nemesis.Effect {
 	return c.owner(name).Disk(name, f)
 }
 
-// SetVersion implements nemesis.Upgrader.
+// SetVersion implements nemesis.Target.
 func (c *combined) SetVersion(name string, version int) bool {
 	return c.isApplication(name) && c.application.SetVersion(name, version)
 }

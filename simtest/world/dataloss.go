@@ -3,8 +3,6 @@ package world
 import (
 	"slices"
 	"time"
-
-	"simulacrum/nemesis"
 )
 
 // DataLoss is data that a system cannot recover, because faults destroyed the disks that it was on.
@@ -27,7 +25,7 @@ type LossReporter interface {
 // reports only the loss of all disks. Smaller losses are for the system's own checks to find.
 func (w *World) DataLosses() []DataLoss { return w.dataLosses }
 
-// DestroyDisk implements nemesis.DiskDestroyer.
+// DestroyDisk implements nemesis.Target.
 func (w *World) DestroyDisk(name string) (spared string) {
 	if spared = w.LoseDisk(name); spared != "" {
 		return spared
@@ -41,13 +39,8 @@ func (w *World) DestroyDisk(name string) (spared string) {
 	return ""
 }
 
-// DestroyDisk implements nemesis.DiskDestroyer.
-func (c *combined) DestroyDisk(name string) (spared string) {
-	if d, ok := c.owner(name).(nemesis.DiskDestroyer); ok {
-		return d.DestroyDisk(name)
-	}
-	return c.LoseDisk(name)
-}
+// DestroyDisk implements nemesis.Target.
+func (c *combined) DestroyDisk(name string) (spared string) { return c.owner(name).DestroyDisk(name) }
 
 // DataLosses implements LossReporter. The application's data is in the backend.
 func (c *combined) DataLosses() []DataLoss {

@@ -35,14 +35,10 @@ type Hardware struct {
 // NodeHardware describes the machines of the nodes in one region.
 type NodeHardware struct {
 	Cores     int
-	Memory    int64 // bytes
-	Bandwidth int64 // bytes per second, of each link
-	// Prices is used if PriceTable is nil.
-	//
-	// Deprecated: Use PriceTable.
-	Prices sim.Prices
-	Disk   *disk.Profile // nil: that of Hardware.Disk
-	// PriceTable is the cost of each class of work.
+	Memory    int64         // bytes
+	Bandwidth int64         // bytes per second, of each link
+	Disk      *disk.Profile // nil: that of Hardware.Disk
+	// PriceTable is the cost of each class of work; nil makes all work free.
 	PriceTable *sim.PriceTable
 	// Shared puts the nodes on one core with all others that have it set.
 	Shared bool
@@ -103,7 +99,7 @@ func NewMachines(s *sim.Sim, hw Hardware) *Machines {
 		cfg := sim.MachineConfig{Cores: hw.Cores, Memory: hw.Memory}
 		node, ok := hw.Regions[p.Region]
 		if ok {
-			cfg = sim.MachineConfig{Cores: node.Cores, Memory: node.Memory, PriceTable: cmp.Or(node.PriceTable, node.Prices.Table())}
+			cfg = sim.MachineConfig{Cores: node.Cores, Memory: node.Memory, PriceTable: cmp.Or(node.PriceTable, new(sim.PriceTable))}
 		}
 		if node.Shared {
 			cfg.Cores, cfg.Shared = 1, &core

@@ -39,7 +39,7 @@ func (w *World) Stop(name string) bool {
 // Drain implements nemesis.Target: what a node has to hand over is for its program's Stop.
 func (w *World) Drain(name string) bool { return w.Stop(name) }
 
-// SetVersion implements nemesis.Upgrader.
+// SetVersion implements nemesis.Target.
 func (w *World) SetVersion(name string, version int) bool {
 	e := w.endpoint(name)
 	next := version - 1

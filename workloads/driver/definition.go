@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"simulacrum/checker/history"
+	"simulacrum/sim/env"
 )
 
 // Definition describes a workload to the registry in package workloads.
@@ -38,6 +39,18 @@ const (
 func NewBase(name string, p Params) *Base {
 	return &Base{Params: p.fill(), WorkloadName: name, Succeeded: map[string]int{}, StatementsByCommit: map[history.Timestamp][]string{}}
 }
+
+// Name implements Workload.
+func (b *Base) Name() string { return b.WorkloadName }
+
+// Splits is the default for Workload.Splits: one range for each slot.
+func (b *Base) Splits() [][]byte { return SplitsOf(b.Slots) }
+
+// Setup is the default for a Workload or Script that needs no initial data.
+func (*Base) Setup(env.Task, *Client) error { return nil }
+
+// Sweep is the default for a Script that has no keys to read at the end.
+func (*Base) Sweep(int) []Step { return nil }
 
 // Scripted returns a Definition.New for a workload whose transactions come from a Script.
 func Scripted[S Script](newScript func(b *Base) S) func(b *Base) (Workload, error) {

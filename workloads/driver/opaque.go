@@ -38,12 +38,6 @@ type Opaque struct {
 	Key string
 }
 
-// Name implements Workload.
-func (o Opaque) Name() string { return o.WorkloadName }
-
-// Splits implements Workload.
-func (o Opaque) Splits() [][]byte { return SplitsOf(o.Slots) }
-
 // Registers implements Workload.
 func (o Opaque) Registers(Context) checker.Options { return checker.Options{} }
 

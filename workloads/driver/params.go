@@ -51,7 +51,7 @@ type Params struct {
 	SurviveRegion bool
 	// Replay is the mixture of "replay".
 	Replay Replay
-	// Pgbench holds the scripts of "pgbench". It is a pointer so that Params stay comparable.
+	// Pgbench holds the scripts of "pgbench". It is nil for other workloads.
 	Pgbench *Pgbench
 	// Comparison, if set, replaces the comparisons that a workload generates.
 	Comparison *repro.Stored

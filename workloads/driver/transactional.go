@@ -41,11 +41,8 @@ type Transactional struct {
 	nextProbe []int64 // by slot; see takeProbe
 }
 
-// Name implements Workload.
-func (w *Transactional) Name() string { return w.WorkloadName }
-
-// Splits implements Workload.
-func (w *Transactional) Splits() [][]byte { return SplitsOf(w.Slots) }
+// Sweep selects the script's method over the default of Base.
+func (w *Transactional) Sweep(slot int) []Step { return w.Script.Sweep(slot) }
 
 // Setup implements Workload: what the script needs, for which all clients wait, and a
 // first write to each slot.

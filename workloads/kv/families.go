@@ -39,8 +39,6 @@ const (
 
 func newSequential(b *driver.Base) *families { return &families{Base: b} }
 
-func (w *families) Setup(env.Task, *driver.Client) error { return nil }
-
 // own is the family that a client is to go on with.
 func (w *families) own(client string) *family {
 	for _, f := range w.open {
@@ -84,8 +82,6 @@ func (w *families) Once(t env.Task, c *driver.Client) driver.Outcome {
 		return x.Do(t, driver.GetStep(f.keys[m.At]))
 	}, nil)
 }
-
-func (w *families) Sweep(int) []driver.Step { return nil }
 
 func (w *families) Wants() []string {
 	return append(driver.WeightedKinds(w.Txn.Long, driver.KindLong), driver.KindReadWrite, driver.KindReadOnly)

@@ -55,8 +55,6 @@ func (f *forks) begin() *fork {
 	return g
 }
 
-func (f *forks) Setup(env.Task, *driver.Client) error { return nil }
-
 // Once writes the next key of a group, or reads a group.
 func (f *forks) Once(t env.Task, c *driver.Client) driver.Outcome {
 	i := c.Rand.IntN(len(f.open))
@@ -107,8 +105,6 @@ func (f *forks) read(t env.Task, x *driver.Transaction, g *fork, p driver.Plan) 
 	}
 	return nil
 }
-
-func (f *forks) Sweep(int) []driver.Step { return nil }
 
 func (f *forks) Wants() []string {
 	return append(driver.WeightedKinds(f.Txn.Past, driver.KindPast), driver.KindReadWrite, driver.KindReadOnly)

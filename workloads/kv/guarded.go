@@ -68,8 +68,6 @@ func (w *guarded) begin() *group {
 	return g
 }
 
-func (w *guarded) Setup(env.Task, *driver.Client) error { return nil }
-
 // Once looks at both ranges of a group and inserts, or only looks.
 func (w *guarded) Once(t env.Task, c *driver.Client) driver.Outcome {
 	i := c.Rand.IntN(len(w.open))
@@ -105,8 +103,6 @@ func (w *guarded) try(t env.Task, x *driver.Transaction, g *group, m driver.Move
 	x.Count(driver.MoveAdd.String())
 	return x.Do(t, driver.PutStep(g.places[m.At][m.To], w.NextValue()))
 }
-
-func (w *guarded) Sweep(int) []driver.Step { return nil }
 
 func (w *guarded) Wants() []string {
 	x := &w.Txn

@@ -30,8 +30,6 @@ func newRegisterTxns(b *driver.Base) *ledger {
 // sorted returns the registers in key order.
 func (l *ledger) sorted() []string { return slices.Sorted(slices.Values(l.keys)) }
 
-func (l *ledger) Setup(env.Task, *driver.Client) error { return nil }
-
 // Once runs one transaction, or one operation outside of any.
 func (l *ledger) Once(t env.Task, c *driver.Client) driver.Outcome {
 	if c.Rand.IntN(100) < l.Txn.Alone {

@@ -49,8 +49,6 @@ func (l *lists) begin(i int) *list {
 	return &list{name: fmt.Sprintf("%slist/%06d", driver.SlotPrefix(i%l.Slots), l.named), place: i, rows: i/l.Slots%2 == i%2}
 }
 
-func (l *lists) Setup(env.Task, *driver.Client) error { return nil }
-
 // Once does one transaction.
 func (l *lists) Once(t env.Task, c *driver.Client) driver.Outcome {
 	var chosen []*list

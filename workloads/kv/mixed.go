@@ -40,12 +40,6 @@ func newMixed(b *driver.Base, parts ...part) *mixed {
 	return &mixed{Base: b, parts: parts, weights: []int{1}, registers: r}
 }
 
-// Name implements Workload.
-func (w *mixed) Name() string { return w.WorkloadName }
-
-// Splits implements Workload.
-func (w *mixed) Splits() [][]byte { return driver.SplitsOf(w.Slots) }
-
 // Setup implements Workload: a first write to each slot, so that the run begins
 // with every range served.
 func (w *mixed) Setup(t env.Task, c *driver.Client) error {

@@ -33,8 +33,6 @@ func (w *rising) ranges() int { return min(w.Slots, 4) }
 
 func maxName(slot int) string { return driver.SlotPrefix(slot) + "max" }
 
-func (w *rising) Setup(env.Task, *driver.Client) error { return nil }
-
 // Once finds the maximum, and goes beyond it unless the transaction only reads.
 func (w *rising) Once(t env.Task, c *driver.Client) driver.Outcome {
 	p := w.DrawPlan(c, func(bool, []driver.Move) driver.Move { return driver.Move{} })
@@ -88,8 +86,6 @@ func (w *rising) top(t env.Task, x *driver.Transaction, p driver.Plan) (int64, e
 	x.Op.Actions = append(x.Op.Actions, a)
 	return top, nil
 }
-
-func (w *rising) Sweep(int) []driver.Step { return nil }
 
 func (w *rising) Wants() []string {
 	return append(driver.WeightedKinds(w.Txn.Past, driver.KindPast, w.Txn.ReadOnly, driver.KindReadOnly, w.Txn.Long, driver.KindLong), driver.KindReadWrite, driver.MoveWrite.String())

@@ -244,9 +244,7 @@ func (c *client) execute(start driver.ScriptStart) bool {
 	err := c.connect()
 	for try := 1; err == nil; try++ {
 		x.conn, c.ev.random = c.conn.Name(), newGenerator(uint64(start.Seed))
-		if o, ok := c.conn.(ScriptObserver); ok {
-			o.BeginScript(c.Name())
-		}
+		c.conn.BeginScript(c.Name())
 		err = c.attempt(w.scripts[index])
 		if !isRetryable(err) || try >= cmp.Or(w.Pgbench.MaxTries, defaultMaxTries) || c.conn == nil || c.Done() {
 			break

@@ -35,10 +35,6 @@ type Conn interface {
 	// Name identifies the connection to the observers of its gateway.
 	Name() string
 	sqlclient.Conn
-}
-
-// ScriptObserver is a Conn that needs to know which statements belong together.
-type ScriptObserver interface {
 	// BeginScript is called before each attempt of a script, but not before the schema.
 	BeginScript(client string)
 }
@@ -152,9 +148,6 @@ func validateOptions(o *driver.Pgbench) error {
 
 // Attach connects the workload to its run.
 func (w *Workload) Attach(c Cluster) { w.cluster = c }
-
-// Name implements driver.Workload.
-func (w *Workload) Name() string { return Name }
 
 // Splits implements driver.Workload. The schema may split its own tables.
 func (w *Workload) Splits() [][]byte { return nil }

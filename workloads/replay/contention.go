@@ -114,7 +114,7 @@ func (c *client) interruptJob() *attempt {
 		return control("CANCEL", "running")
 	}
 	a := control("PAUSE", "running")
-	if a.acknowledged && a.Steps[0].Result.RowsAffected() > 0 {
+	if a.acknowledged && a.Steps[0].Result.Changed > 0 {
 		c.task.Sleep(time.Duration(c.Rand.Int64N(int64(maxSuspension))))
 		if c.chance(20) {
 			control("CANCEL", "paused")

@@ -32,6 +32,15 @@ type Database interface {
 	AuditStoredData() Audit
 	// InventedConflict reports whether an error message blames a committed write that does not exist.
 	InventedConflict(message string) bool
+	// HoldJobs makes each schema change job call hold before each step, once all nodes use its
+	// latest descriptors. step describes how far the job has come.
+	HoldJobs(hold func(t env.Task, step string))
+	// DelayBackfills calls delay at each wait within a step that rewrites rows, and holds the job
+	// there for the time that it returns.
+	DelayBackfills(delay func() time.Duration)
+	// LeaseWait returns a time within which a descriptor lease certainly expires, and whether the client's
+	// time-out is longer.
+	LeaseWait(c *driver.Client) (wait time.Duration, ok bool)
 }
 
 // Audit is the result of a check that the database makes of its own records.

@@ -274,7 +274,7 @@ func (c *client) collide(j *heldJob, n int) {
 	for _, write := range writes {
 		for _, s := range write.Statements {
 			a := c.transact(func(a *attempt) { a.implicit(s) })
-			if a.acknowledged && a.Steps[0].Result.RowsAffected() > 0 {
+			if a.acknowledged && a.Steps[0].Result.Changed > 0 {
 				write.Wrote()
 			}
 		}
@@ -289,7 +289,7 @@ func (a *attempt) runCollisions(writes []alter.Collision) {
 			if a.client.chance(10) {
 				mode = undone
 			}
-			if res := a.run(s, mode); res != nil && res.RowsAffected() > 0 {
+			if res := a.run(s, mode); res != nil && res.Changed > 0 {
 				write.Wrote()
 			}
 		}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"simulacrum/internal/sqlgen/alter"
-	"simulacrum/workloads/driver"
 )
 
 const (
@@ -19,13 +18,6 @@ const (
 	// leaseDelay is long enough for a node to get a lease. After losing one, it waits for a second.
 	leaseDelay = time.Second + publishTime
 )
-
-// leaseTimer is an optional part of a Database.
-type leaseTimer interface {
-	// LeaseWait returns a time within which a descriptor lease certainly expires, and whether the client's
-	// time-out is longer.
-	LeaseWait(c *driver.Client) (wait time.Duration, ok bool)
-}
 
 // runsPairs reports whether two changes of a table can overlap. Table locks prevent that.
 func (w *Workload) runsPairs() bool { return !w.locksTables && w.writers() > 0 }
@@ -48,11 +40,10 @@ func (c *client) runPairs() bool {
 		}
 	}
 	// A conflict stalls the clients for the duration of a lease, so there is only one in each round of trials.
-	timer, ok := c.db.(leaseTimer)
-	if !ok || c.trials%trialsPerSeed != trialsPerSeed-1 {
+	if c.trials%trialsPerSeed != trialsPerSeed-1 {
 		return true
 	}
-	wait, ok := timer.LeaseWait(c.Client)
+	wait, ok := c.db.LeaseWait(c.Client)
 	if !ok {
 		return true
 	}

@@ -7,21 +7,10 @@ import (
 
 	"simulacrum/internal/sqlgen/alter"
 	"simulacrum/internal/sqlgen/serial"
-	"simulacrum/sim/env"
 )
 
 // With Replay.Steps one client runs the trials of package alter. Their jobs stop before each step
 // until another client has written to the table.
-
-// jobHolder is the part of a Database that trials need.
-type jobHolder interface {
-	// HoldJobs makes each schema change job call hold before each step, once all nodes use its
-	// latest descriptors. step describes how far the job has come.
-	HoldJobs(hold func(t env.Task, step string))
-	// DelayBackfills calls delay at each wait within a step that rewrites rows, and holds the job
-	// there for the time that it returns.
-	DelayBackfills(delay func() time.Duration)
-}
 
 const (
 	// cancelPercent is the share of jobs that are canceled before one of their first cancelSteps steps,
@@ -49,7 +38,7 @@ func (c *client) writeDuring(j *heldJob, limit int) {
 		for range writeDraws {
 			a := c.transact(func(a *attempt) { a.implicit(write.Statement) })
 			a.checkValid(write)
-			if a.acknowledged && a.Steps[0].Result.Count > 0 {
+			if a.acknowledged && a.Steps[0].Result.Changed > 0 {
 				write.Wrote()
 				break
 			}

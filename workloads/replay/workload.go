@@ -83,8 +83,8 @@ var (
 func (w *Workload) Attach(db Database, reference, builtIn *serial.Reference) {
 	w.db, w.reference, w.builtIn = db, reference, builtIn
 	if w.Replay.Steps {
-		db.(jobHolder).HoldJobs(w.holdJob)
-		db.(jobHolder).DelayBackfills(w.delayJob)
+		db.HoldJobs(w.holdJob)
+		db.DelayBackfills(w.delayJob)
 	}
 	if w.Replay.Routines {
 		w.routines = procedural.New(w.Replay.Postgres)

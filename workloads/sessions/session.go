@@ -50,11 +50,6 @@ type Session struct {
 	log      []string
 }
 
-// StartupMessage encodes a startup message from alternating names and values, in the given order.
-func StartupMessage(version uint32, parameters ...string) []byte {
-	return wire.Startup(version, parameters...)
-}
-
 // receive reads up to ReadyForQuery and returns a line for each message that the model predicts, and
 // the text of the error response, if any. What a failing statement sends before its error depends
 // on when the server notices the error, so it is left out.

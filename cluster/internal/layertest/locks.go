@@ -1,6 +1,7 @@
 package layertest
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -250,3 +251,9 @@ func (x *lockTest) mayDeadlock(r *lockRequest) bool {
 		return l.Txn.ID == r.txn.ID && slices.ContainsFunc(r.parts, func(p lockPart) bool { return p.Lock != kv.LockNone && p.span.ContainsKey(l.Key) })
 	})
 }
+
+// The remaining methods of Transactions serve only the deadlock detector and shortcuts.
+
+func (*lockTest) ListWaiters(env.Task, []keys.Span) ([]kv.LockWaiter, *kv.Error) { return nil, nil }
+func (*lockTest) LocksPerSpan() int                                              { return math.MaxInt }
+func (*lockTest) Over(kv.TxnID) bool                                             { return false }

@@ -75,7 +75,7 @@ func (m *machine) get() {
 	if o.Txn != nil {
 		m.checkRowChange(name, o.Txn)
 	}
-	v, err := mvcc.GetWith(m.eng, keys.Key(name), ts, o)
+	v, err := mvcc.Get(m.eng, keys.Key(name), ts, o)
 	if errors.Is(err, errInjected) {
 		return
 	}
@@ -100,9 +100,9 @@ func (m *machine) scan() {
 	}
 	l := mvcc.Limit{Keys: int64(m.draw(4, "max keys")), Bytes: oneOf[int64](m, "max bytes", 0, 0, 0, 1, 3, 6)}
 	noteInput(m.process, l)
-	scan, reverse := mvcc.ScanWith, m.draw(2, "reverse") == 0
+	scan, reverse := mvcc.Scan, m.draw(2, "reverse") == 0
 	if reverse {
-		scan = mvcc.ReverseScanWith
+		scan = mvcc.ReverseScan
 	}
 	rows, resume, err := scan(m.eng, s, ts, l, o)
 	if errors.Is(err, errInjected) {
@@ -122,7 +122,7 @@ func (m *machine) refresh() {
 	from, to := m.time("from"), m.time("to")
 	id := byte(m.draw(4, "who"))
 	pushed := m.pushedTxns()
-	err := mvcc.RefreshBeneath(m.eng, allKeys(), from, to, kv.TxnID{id}, pushed)
+	err := mvcc.Refresh(m.eng, allKeys(), from, to, kv.TxnID{id}, pushed)
 	if errors.Is(err, errInjected) {
 		return
 	}

@@ -17,6 +17,8 @@ type Reader interface {
 	Statistics(t *Table) *Statistics
 	// Check fails with 42501 if the session's user lacks the privilege.
 	Check(t *Table, p Privileges) error
+	// PrimaryRegion returns the primary region of the database that holds a table.
+	PrimaryRegion(t *Table) string
 }
 
 // Privileges is a set of them.

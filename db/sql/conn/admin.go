@@ -21,8 +21,8 @@ func (c *Conn) adminContext(t env.Task, cat *schema.Catalog) *admin.Context {
 		Txn: x.tx, TxnStart: x.start, PendingSplits: x.splits, Catalog: cat, Exec: &runner{c: c, t: t, cat: cat},
 		User: c.vars.Schema.User, Database: c.vars.Schema.Database, Format: c.Format(),
 	}
-	if members, ok := cfg.Topology.(Members); ok {
-		a.KnowsNode = members.Knows
+	if cfg.Topology != nil {
+		a.KnowsNode = cfg.Topology.Knows
 	}
 	return a
 }

@@ -29,7 +29,7 @@ func (c *lockClient) RunningTxn() *kv.Txn {
 	return c.txn.tx.Txn()
 }
 
-// HoldsSnapshot implements advisory.SnapshotHolder.
+// HoldsSnapshot implements advisory.Client.
 func (c *lockClient) HoldsSnapshot(database string) bool {
 	x, a := c.txn, &c.activity
 	if x == nil || x.abortCause != nil || c.vars.Schema.Database != database {

@@ -17,10 +17,6 @@ import (
 	"simulacrum/sim/env"
 )
 
-// GatewayDirectory is implemented by a Topology that knows the other nodes. Without it, table locks
-// and pg_stat_activity cover only this node.
-type GatewayDirectory = gateways.Directory
-
 // Gateway is a node of a GatewayDirectory.
 type Gateway = gateways.Member
 

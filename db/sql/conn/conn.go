@@ -274,9 +274,6 @@ func (c *Conn) Committed() hlc.Timestamp { return c.lastCommit }
 // Format returns how values are formatted for this client.
 func (c *Conn) Format() *types.Format { return &c.vars.Eval.Format }
 
-// Identity returns the gateway and the connection's number there.
-func (c *Conn) Identity() (node uint32, id uint64) { return c.s.Node(), c.id }
-
 // Setting returns a session variable, such as "server_version". ok is false if it does not exist.
 func (c *Conn) Setting(name string) (value string, ok bool) {
 	value, err := c.variable(name)

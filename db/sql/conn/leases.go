@@ -46,12 +46,7 @@ func (l *leaseState) release() {
 type SchemaObserver interface {
 	// Committed reports a commit, the versions that its plans used, and the versions that it created.
 	Committed(node string, at hlc.Timestamp, used, made []plan.Version)
-}
-
-// TableObserver is a SchemaObserver that also receives each committed version of a table. It must not
-// modify them.
-type TableObserver interface {
-	SchemaObserver
+	// Published reports a committed version of a table, which the observer must not modify.
 	Published(t *catalog.Table)
 	// BackfillBegan reports the commit of the first step of a backfill under a version of a table.
 	BackfillBegan(at hlc.Timestamp, table plan.Version)
@@ -68,13 +63,11 @@ func (c *Conn) reportVersions(x *txn) {
 		return
 	}
 	o.Committed(c.s.cfg.Name, c.lastCommit, used, x.madeVersions)
-	if o, ok := o.(TableObserver); ok {
-		for _, t := range x.madeTables {
-			o.Published(t)
-		}
-		for _, table := range x.backfills {
-			o.BackfillBegan(c.lastCommit, table)
-		}
+	for _, t := range x.madeTables {
+		o.Published(t)
+	}
+	for _, table := range x.backfills {
+		o.BackfillBegan(c.lastCommit, table)
 	}
 }
 

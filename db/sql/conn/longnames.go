@@ -27,5 +27,5 @@ func (c *Conn) truncateNames(sql string, notice func(*sqlstate.Error)) string {
 	})
 }
 
-// TruncateNames implements plpgsql.NameTruncator.
+// TruncateNames implements plpgsql.Catalog.
 func (h *host) TruncateNames(sql string) string { return h.c.truncateNames(sql, nil) }

@@ -11,6 +11,7 @@ import (
 	"simulacrum/db/placement"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/internal/admin"
+	"simulacrum/db/sql/internal/gateways"
 	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/types"
@@ -30,6 +31,9 @@ type Topology interface {
 	// Locality is that of a node, such as "region=us-east,zone=a"; "" if it is not known.
 	Locality(n kv.NodeID) string
 	Places
+	// Knows reports whether this node has heard of a node. After a restart it may not know all yet.
+	Knows(n kv.NodeID) bool
+	gateways.Directory
 }
 
 // Places is what a node knows of the regions of the cluster.
@@ -41,12 +45,6 @@ type Places interface {
 	Far(id kv.TxnID) int
 	// Usual returns the default placement of ranges.
 	Usual() placement.Config
-}
-
-// Members is a Topology that knows which nodes exist.
-type Members interface {
-	// Knows reports whether this node has heard of a node. After a restart it may not know all yet.
-	Knows(n kv.NodeID) bool
 }
 
 // localTrip is the cost, in nanoseconds, of a request to this node's own store.

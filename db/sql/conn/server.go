@@ -100,7 +100,7 @@ func NewServer(cfg Config) *Server {
 	s.catalogs.ReadKnobs(cfg.Env)
 	s.catalogs.UseGate(cfg.Version)
 	s.peers = &gateways.Peers{Env: cfg.Env, Self: cfg.Node}
-	s.peers.Directory, _ = cfg.Topology.(GatewayDirectory)
+	s.peers.Directory = cfg.Topology
 	listMethod.Handle(s.peers, s.serveList)
 	signalMethod.Handle(s.peers, s.serveSignal)
 	s.locks = advisory.NewManager(advisory.Config{Env: cfg.Env, DB: cfg.DB, Clock: cfg.Clock, Name: cfg.Name, Epochs: cfg.Epochs, Peers: s.peers})

@@ -66,8 +66,8 @@ type effects struct {
 	awaitedJob   int64         // the job that the client waits for, or 0
 	changes      []admin.Change
 	madeVersions []plan.Version   // for a SchemaObserver
-	madeTables   []*catalog.Table // for a TableObserver
-	backfills    []plan.Version   // for a TableObserver
+	madeTables   []*catalog.Table // for the Observer
+	backfills    []plan.Version   // for the Observer
 	// createdTemporary is set if the transaction created the session's first temporary object.
 	createdTemporary bool
 	dropOnCommit     []tree.TableName
@@ -106,7 +106,7 @@ func (c *Conn) attach(tx *kv.TxnHandle) {
 	c.txn.tx = tx
 	c.countRemoteRequests(true)
 	tx.BePatient() // statements wait for locks until their own timeout
-	tx.BeforeCommit((*txnHandler)(c))
+	tx.BeforeCommit((*txnHandler)(c).Committing)
 	tx.OnCommit(c.setCommitDeadline)
 	c.applyPriority()
 }
@@ -135,7 +135,7 @@ func (x *txn) checkCommittable() error {
 	return nil
 }
 
-// txnHandler is a connection in its roles as txnstate.Handler and kv.Committer.
+// txnHandler is a connection in its role as txnstate.Handler.
 type txnHandler Conn
 
 // Warn implements txnstate.Handler.
@@ -173,7 +173,7 @@ func (h *txnHandler) Commit(t env.Task) error {
 	return err
 }
 
-// Committing implements kv.Committer.
+// Committing is called before each attempt to commit: see kv.TxnHandle.BeforeCommit.
 func (h *txnHandler) Committing() error {
 	h.s.cfg.Env.Probe(ProbeCommitting)
 	err := h.observed.commit(false)

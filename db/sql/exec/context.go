@@ -133,9 +133,6 @@ type Budget struct {
 // Used returns the amount that is held now. It is 0 after a statement, even a failed one.
 func (b *Budget) Used() int64 { return b.used }
 
-// Most is the largest amount that was held at once.
-func (b *Budget) Most() int64 { return b.most }
-
 // rowsAtOnce is how many rows pass through operators before other tasks of the node are let in: about a millisecond of work.
 const rowsAtOnce = 10_000
 

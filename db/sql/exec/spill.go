@@ -19,9 +19,6 @@ const spillDir = "sql-temp"
 // spillBuffer is the size of reads and writes. Most files are much smaller, and so are their buffers.
 const spillBuffer = 64 << 10
 
-// SpillDir is where statements keep what does not fit into memory; a node removes it when it starts.
-func SpillDir() string { return spillDir }
-
 // file is batches on disk, written once and read any number of times from the start. A crash of the node
 // needs none of it, so it is never synced.
 type file struct {

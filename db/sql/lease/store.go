@@ -114,13 +114,6 @@ const (
 	askEvery  = 3 * time.Second
 )
 
-// Wait returns when no lease on a version below the given one, which is committed, is left, and the time at which that was so. ask is called at first and from time to time: it has nodes that hold
-// one give it back, and its error ends the wait. limit bounds the wait (0: none), after which the error is ErrBusy. Transactions that begin afterwards see what was
-// committed with those leases. None can come later: a lease is on the newest version when it is taken.
-func Wait(t env.Task, p env.Process, db *kv.DB, version int64, limit time.Duration, ask func() error) (at hlc.Timestamp, err error) {
-	return waiter{p: p, db: db}.wait(t, version, limit, ask)
-}
-
 func (w waiter) wait(t env.Task, version int64, limit time.Duration, ask func() error) (at hlc.Timestamp, err error) {
 	p, db := w.p, w.db
 	asked := p.Mono()

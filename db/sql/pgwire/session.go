@@ -50,13 +50,6 @@ func Register(cfg Config) {
 	cfg.RPC.HandleStreams(StreamKind, srv.serve)
 }
 
-// Serve is Register for a node that trusts all users.
-//
-// Deprecated: Use Register.
-func Serve(e env.Env, n *rpc.Node, s *conn.Server, name func(kv.NodeID) string) {
-	Register(Config{Env: e, RPC: n, SQL: s, Address: name})
-}
-
 // session is one client's connection.
 type session struct {
 	srv *server

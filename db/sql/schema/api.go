@@ -13,7 +13,6 @@ import (
 	"simulacrum/db/sql/schema/internal/lookup"
 	"simulacrum/db/sql/schema/internal/records"
 	"simulacrum/db/sql/schema/internal/regions"
-	"simulacrum/db/sql/schema/internal/routines"
 	"simulacrum/db/sql/schema/internal/sqltext"
 	"simulacrum/db/sql/schema/internal/validate"
 	"simulacrum/db/sql/tree"
@@ -31,8 +30,6 @@ type (
 	Runner = ddl.Runner
 	// SettingsRunner is a Runner with session variables.
 	SettingsRunner = ddl.SettingsRunner
-	// RoutineChecker is a Runner with the parts of the session that CREATE FUNCTION needs.
-	RoutineChecker = routines.RoutineChecker
 	// CheckRunners run queries in the ways that the kinds of plan.CheckKind require.
 	CheckRunners = validate.CheckRunners
 	// AvailableExtension describes an extension that CREATE EXTENSION accepts.
@@ -43,14 +40,8 @@ type (
 	ClusterSetting = records.ClusterSetting
 	// Job is the record of a schema change that takes several transactions.
 	Job = records.Job
-	// JobStatus is the state of a job.
-	JobStatus = records.JobStatus
 	// JobFailure is the stored error of a job.
 	JobFailure = records.JobFailure
-	// Replacement lists the indexes and the column that a job fills to replace others.
-	Replacement = records.Replacement
-	// ReplacedIndex pairs a new index with the one that it replaces.
-	ReplacedIndex = records.ReplacedIndex
 	// InUse is the error of a step that must wait for older leases: see Cache.Await.
 	InUse = records.InUse
 )

@@ -12,10 +12,7 @@ import (
 )
 
 // Lease is a transaction's part in its node's lease on the descriptors.
-type Lease = lease.Lease[*snapshot]
-
-// snapshot is the name under which released versions of Lease have their type argument.
-type snapshot = records.Snapshot
+type Lease = lease.Lease[*records.Snapshot]
 
 // leaseManager is a *lease.Manager. As an interface, it keeps the importers of this package from
 // compiling that generic type again.

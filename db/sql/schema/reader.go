@@ -58,12 +58,6 @@ func (c *Catalog) As(user string) *Catalog {
 	return &other
 }
 
-// TruncatedTables returns the tables that a TRUNCATE empties: the named ones, their descendants
-// and, with CASCADE, those that refer to them. It does not follow a foreign key whose job may still fail.
-func (e *Editor) TruncatedTables(s *tree.Truncate) ([]*catalog.Table, error) {
-	return tables.TruncatedTables(&e.view, s)
-}
-
 // Layout returns what the schema says of where ranges belong: base with regions, localities and
 // zones in their turn. places are the regions of the cluster. What a table does not need said is in
 // no part. The keys that every statement reads, to see whether the schema has changed, can be read

@@ -33,15 +33,6 @@ func indexZoneFiles() map[string]*zip.File {
 	return files
 }
 
-// ZoneNames returns the names of all zones, sorted.
-func ZoneNames() []string {
-	names := make([]string, 0, len(zoneFiles))
-	for _, f := range zoneFiles {
-		names = append(names, f.Name)
-	}
-	return sorted(names)
-}
-
 // LoadZone returns a time zone by name, or nil if there is none. It accepts a name of the IANA
 // database in any case, an abbreviation ("PST"), an offset east of UTC ("-8", "+05:30") and a POSIX
 // zone ("UTC-3", "CST7CDT,M4.1.0,M10.5.0"), whose offsets count west of UTC.

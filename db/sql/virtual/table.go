@@ -17,8 +17,6 @@ type Source struct {
 	User     string
 	Settings [][2]string // for pg_settings and session_variables: names and values
 	Format   *types.Format
-	// Deprecated: Features is ignored.
-	Features map[string]int64
 	Jobs     []*schema.Job // for crdb_internal.jobs
 	Prepared []Prepared    // for pg_prepared_statements
 

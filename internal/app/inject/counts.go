@@ -25,14 +25,14 @@ type Counts struct {
 	SkippedForDDL int64
 
 	filter faultspec.Filter
-	places *places // a pointer, so that Counts stays comparable
+	places places
 	blocks *blocks
 	log    *txnlog.Log
 }
 
 // Count starts counting the statements and commits that pass a filter. It does not affect the run.
 func (f *Faults) Count(filter faultspec.Filter) *Counts {
-	c := &Counts{filter: filter, places: &places{likely: map[faultspec.HoldSpec]bool{}}, log: new(txnlog.Log)}
+	c := &Counts{filter: filter, places: places{likely: map[faultspec.HoldSpec]bool{}}, log: new(txnlog.Log)}
 	c.blocks = &blocks{latest: map[uint64]*block{}, tried: map[[2]string]bool{}}
 	f.counts = append(f.counts, c)
 	return c
@@ -145,7 +145,7 @@ type Duplicate struct {
 	// Effect describes the second commit, and Timeline lists the statements of both.
 	Effect, Timeline string
 
-	found *txnlog.Duplicate // a pointer, so that Duplicate stays comparable
+	found *txnlog.Duplicate
 }
 
 // SurplusIn returns the surplus of the same commit among the duplicates against another baseline, or 0.
@@ -244,9 +244,6 @@ func (c *Counts) Holds() []faultspec.Spec { return c.sortedHolds(true) }
 func (c *Counts) FurtherHolds() []faultspec.Spec { return c.sortedHolds(false) }
 
 func (c *Counts) sortedHolds(likely bool) (all []faultspec.Spec) {
-	if c.places == nil {
-		return nil
-	}
 	for _, place := range c.places.order {
 		if c.places.likely[place] == likely {
 			all = append(all, faultspec.Spec{Action: faultspec.Hold, Filter: c.filter, Hold: place})

@@ -47,7 +47,7 @@ func DecodeValid(raw []byte) (string, error) {
 func CheckStart(text []byte) error {
 	first, rest, _ := bytes.Cut(text, []byte("\n"))
 	switch {
-	case bytes.IndexByte(first, 0) >= 0:
+	case bytes.IndexByte(text[:min(2, len(text))], 0) >= 0: // as in UTF-16; later ones may be part of a string
 		return notText(1)
 	case len(rest) == 0 && bytes.IndexByte(bytes.TrimRight(first, "\r"), '\r') >= 0:
 		return &Error{1, "the lines end with CR alone", "save the file with LF or CR LF"}

@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"runtime"
 	"syscall"
-	"time"
 )
 
 // Group is a command together with all processes that it starts. The ID of its process group is that
@@ -69,11 +68,4 @@ func PeakMemory(state *os.ProcessState) int64 {
 		peak <<= 10 // from KiB
 	}
 	return peak
-}
-
-// ChildrenTime returns the processor time of the child processes that have ended. It needs Unix.
-func ChildrenTime() time.Duration {
-	var usage syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_CHILDREN, &usage) // it fails only for invalid arguments
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }

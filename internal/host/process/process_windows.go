@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"syscall"
-	"time"
 
 	"golang.org/x/sys/windows"
 )
@@ -82,6 +81,3 @@ func MakeFilesPrivate() { panic(RequireUnix("process.MakeFilesPrivate")) }
 
 // PeakMemory needs Unix.
 func PeakMemory(*os.ProcessState) int64 { panic(RequireUnix("process.PeakMemory")) }
-
-// ChildrenTime needs Unix.
-func ChildrenTime() time.Duration { panic(RequireUnix("process.ChildrenTime")) }

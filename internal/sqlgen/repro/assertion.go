@@ -212,7 +212,7 @@ func (e *evaluator) call(function string) []string {
 		}
 		return []string{strconv.FormatFloat(n, 'f', -1, 64)}
 	case "affected":
-		return []string{strconv.FormatInt(e.succeeded(e.next()).RowsAffected(), 10)}
+		return []string{strconv.FormatInt(e.succeeded(e.next()).Changed, 10)}
 	case "code":
 		return []string{cmp.Or(e.lookup(e.next()).Code, Success)}
 	}

@@ -14,7 +14,7 @@ func rowsOf(words string) (r Result) {
 
 func TestAssert(t *testing.T) {
 	results := map[string]Result{
-		"abb": rowsOf("a b b"), "bab": rowsOf("b a b"), "ab": rowsOf("a b"), "b": rowsOf("b"), "none": {Affected: 4},
+		"abb": rowsOf("a b b"), "bab": rowsOf("b a b"), "ab": rowsOf("a b"), "b": rowsOf("b"), "none": {Changed: 4},
 		"pair": {Rows: [][]string{{"1", `x"`}}}, "failed": {Code: "23505"},
 		"few": {Rows: [][]string{{"scan, rows 9.5"}}}, "many": {Rows: [][]string{{"scan, rows 10"}}},
 	}

@@ -121,8 +121,8 @@ func (p *probe) Run(s repro.Session, setup []string) *repro.Failure {
 	case got.Failed() || want.Failed():
 		f.Assertion = "code(got) = " + strconv.Quote(cmp.Or(want.Code, repro.Success))
 		f.Codes = slices.DeleteFunc([]string{got.Code, want.Code}, func(code string) bool { return code == "" })
-	case p.statement.Writes && got.RowsAffected() != want.RowsAffected():
-		f.Assertion = fmt.Sprint("affected(got) = ", want.RowsAffected())
+	case p.statement.Writes && got.Changed != want.Changed:
+		f.Assertion = fmt.Sprint("affected(got) = ", want.Changed)
 	case len(want.Rows) > sqlclient.MaxPrintedRows && len(got.Rows) != len(want.Rows):
 		f.Assertion = fmt.Sprint("count(got) = ", len(want.Rows))
 	default:

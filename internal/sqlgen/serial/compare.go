@@ -43,8 +43,8 @@ func difference(s *Statement, got, want *Result) string {
 		return fmt.Sprintf("succeeded, but fails with %s on the reference", want.Code)
 	case s.Change != nil:
 		return ""
-	case s.Writes && got.RowsAffected() != want.RowsAffected():
-		return fmt.Sprintf("affected %d rows, but %d on the reference", got.RowsAffected(), want.RowsAffected())
+	case s.Writes && got.Changed != want.Changed:
+		return fmt.Sprintf("affected %d rows, but %d on the reference", got.Changed, want.Changed)
 	}
 	a, b := joinRows(got.Rows), joinRows(want.Rows)
 	if slices.Equal(a, b) {

@@ -223,7 +223,7 @@ func (r *replayer) replayStep(x *Txn, step *Step) {
 		r.control(r.ref.Plain)
 	}
 	if got == nil {
-		got = &Result{Rows: want.Rows, Changed: want.RowsAffected()} // the client lost the answer
+		got = &Result{Rows: want.Rows, Changed: want.Changed} // the client lost the answer
 	}
 	r.judge(x, s, got, want, applies)
 	if applies && !r.stopped() {

@@ -1,7 +1,6 @@
 package sqlclient
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -88,18 +87,11 @@ type Result struct {
 	Code, Message string
 	// Accesses are the cells of queries.Alternatives.Space that the plan has filled.
 	Accesses [][]string
-
-	// Count and Affected are the released names of Changed in packages serial and repro.
-	Count, Affected int64
 }
 
-// RowsAffected returns Changed, under whichever name it was set.
-func (r Result) RowsAffected() int64 { return cmp.Or(r.Changed, r.Count, r.Affected) }
-
-// SetTag sets Changed and its older names from a command tag. A tag without a number gives 0.
+// SetTag sets Changed from a command tag. A tag without a number gives 0.
 func (r *Result) SetTag(tag string) {
-	n, _ := strconv.ParseInt(tag[strings.LastIndexByte(tag, ' ')+1:], 10, 64)
-	r.Changed, r.Count, r.Affected = n, n, n
+	r.Changed, _ = strconv.ParseInt(tag[strings.LastIndexByte(tag, ' ')+1:], 10, 64)
 }
 
 // Lines returns each row as one string, in the form of an assertion's literals.
@@ -123,7 +115,7 @@ func (r *Result) String() string {
 		return fmt.Sprintf("error %s: %s", r.Code, r.Message)
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%d rows", max(r.RowsAffected(), int64(len(r.Rows))))
+	fmt.Fprintf(&b, "%d rows", max(r.Changed, int64(len(r.Rows))))
 	for i, row := range r.Rows {
 		if i == MaxPrintedRows {
 			b.WriteString("\n  ...")

@@ -27,7 +27,7 @@ type library struct {
 // unless docs/reference/packages.md lists it.
 func TestPackagesAreHidden(t *testing.T) {
 	soak.Slow(t)
-	load(t) // tells the test cache that the result depends on the sources
+	load(t) // reports to the test cache that the result depends on the sources
 	documented := documentedPackages(fileText(t, os.DirFS("../../../docs"), "reference/packages.md"))
 	for _, p := range visibilityProblems(listLibraries(t), documented) {
 		t.Error(p)

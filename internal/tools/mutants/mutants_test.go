@@ -90,7 +90,7 @@ func TestOutcomes(t *testing.T) {
 		{"flagged control", change("A", swept+"\ncontrol: true", "Safe", "if seed == 9 { return false }"), 1, `FLAGGED +linearizable +9 `, "a check objects to what is safe"},
 		{"panic", change("A", swept, "Sane", `if seed == 2 { panic("mad") }`), 1, `NOT CAUGHT`, "1 runs ended without a verdict, the first is busy -seed 2, exit 1"},
 		{"does not apply", strings.Replace(change("A", swept, "Safe", "return false"), "return true", "return maybe", 1), 2, `^A\d .* ERROR`,
-			`rules/rules.go: hunk 1 (`},
+			`rules/rules.go: hunk 1 of`},
 		{"does not build", change("A", swept, "Safe", "return 7"), 2, `ERROR`, "rules/rules.go:6"},
 		{"no such file", strings.ReplaceAll(change("A", swept, "Safe", "return false"), "rules.go", "none.go"), 2, `ERROR`, "none.go cannot be read"},
 		{"no such scenario", change("A", "scenarios: unknown", "Safe", "if seed == 1 { return false }"), 2, `ERROR`, "no such scenario"},

@@ -24,6 +24,7 @@ import (
 	_ "simulacrum/db/storage/crypt"
 	_ "simulacrum/db/version"
 	_ "simulacrum/examples/property"
+	_ "simulacrum/internal/host/soak" // as in all tests that import rapid
 	"simulacrum/nemesis"
 	"simulacrum/scenarios"
 	_ "simulacrum/sim/disk"

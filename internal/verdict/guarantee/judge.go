@@ -247,8 +247,5 @@ func (a *Account) Titles() (all []string) {
 	return all
 }
 
-// FirstAnomaly returns the anomaly after which a violation is named.
-func FirstAnomaly(v *checker.Verdict) Anomaly { return describe(AnomaliesOf(v)[0].Kind, v.Check) }
-
 // InSentence returns the name of a guarantee as it is written within a sentence.
 func InSentence(name string) string { return strings.ToLower(name[:1]) + name[1:] }

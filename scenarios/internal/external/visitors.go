@@ -135,15 +135,6 @@ func (v *Visitors) Queued(conn uint64) int64 {
 // Faults are those that are in force or over.
 func (v *Visitors) Faults() []nemesis.Report { return v.run.Life.Nemesis.Reports() }
 
-// CheckFault is like CheckSpec for the text of a fault.
-func (v *Visitors) CheckFault(text string) error {
-	f, err := faultspec.Parse(text)
-	if err != nil {
-		return err
-	}
-	return v.CheckSpec(f)
-}
-
 // CheckSpec returns an error if a fault cannot be injected in this run.
 func (v *Visitors) CheckSpec(f faultspec.Spec) error {
 	err := f.Validate()

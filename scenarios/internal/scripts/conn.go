@@ -75,7 +75,7 @@ type scriptConn struct {
 	follower *txnwatch.Follower // nil unless the run tracks races
 }
 
-// BeginScript implements pgbench.ScriptObserver.
+// BeginScript implements pgbench.Conn.
 func (c *scriptConn) BeginScript(client string) {
 	if c.follower != nil {
 		c.follower.BeginRequest(client)

@@ -49,7 +49,7 @@ func TestMistakeInTheAuthorsFileHasItsPlace(t *testing.T) {
 
 func TestAuthorsMarkdownIsWrittenAgain(t *testing.T) {
 	for text, want := range map[string]string{
-		"1. a\n   - b\n2. c\n":                "\n1. a\n   \n   - b\n1. c\n",
+		"1. a\n   - b\n2. c\n":                "\n1. a\n   - b\n1. c\n",
 		"a\n\n    indented\n":                 "\na\n\n```\nindented\n```\n",
 		"``a`b`` snake_case \\*c\\*":          "\n`` a`b `` snake\\_case \\*c\\*\n",
 		"[a](https://example.test/x_(y)) > b": "\n[a](https://example.test/x_%28y%29) &gt; b\n",

@@ -22,7 +22,7 @@ func DecidingFinding(r *run.Result) *run.Finding {
 			return &a
 		}
 	}
-	return run.Known("").FirstNew(r)
+	return run.Known(nil).FirstNew(r)
 }
 
 // AnomalyOf returns the title of the anomaly that accounts for a run's exit code, or "" if it has no violation.

@@ -9,8 +9,8 @@ const diagnosePercent = 90
 
 // diagnose returns the system's own explanation of a failing run, if the system has one.
 func (e *explainer) diagnose(t trial) harness.Diagnosis {
-	system, ok := t.outcome.Reporter.(harness.Diagnoser)
-	if !ok {
+	system := t.outcome.Reporter
+	if system == nil {
 		return harness.Diagnosis{}
 	}
 	e.progress.begin("reproducing the violation outside the run")

@@ -22,7 +22,7 @@ func TestFuturesAreComparedByKind(t *testing.T) {
 		return r
 	}
 	subject := with("G-single", checker.LostWrite)
-	f := &forker{explainer: &explainer{goal: shrink.GoalOf(subject, "")}, subject: trial{result: subject}}
+	f := &forker{explainer: &explainer{goal: shrink.GoalOf(subject, nil)}, subject: trial{result: subject}}
 	if !f.hasSameKind(with("G0", checker.LostWrite)) || f.hasSameKind(with("G2-item")) {
 		t.Error("only the future with the lost write has the same kind")
 	}

@@ -106,7 +106,7 @@ func (g *guest) requestedSource(control []byte) (source Address, _ errno) {
 	return source, 0
 }
 
-// sockSendMessage(fd, *address, port, *bytes, n, *control, its length) is sockSend with control messages.
+// sockSendMessage(fd, *address, port, *bytes, n, *control, its length) sends a datagram with control messages.
 func sockSendMessage(g *guest, m api.Memory, a []uint64) errno {
 	s := g.socket(a[0])
 	if s == nil {

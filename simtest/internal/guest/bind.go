@@ -1,7 +1,6 @@
 package guest
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/tetratelabs/wazero/api"
@@ -124,52 +123,4 @@ func sockAddress(g *guest, m api.Memory, a []uint64) errno {
 	at, e := g.socketPlace(a[0], a[1] != 0)
 	at.put(view(m, a[2], 6))
 	return e
-}
-
-// Modules of earlier releases make the remaining calls of this file.
-
-// sockName is like sockAddress, but returns the machine's address in place of a wildcard.
-func sockName(g *guest, m api.Memory, a []uint64) errno {
-	at, e := g.socketPlace(a[0], a[1] != 0)
-	place{cmp.Or(at.address, g.net.own()), at.port}.put(view(m, a[2], 6))
-	return e
-}
-
-// addSocket opens a descriptor for a socket that attach initializes.
-func (g *guest) addSocket(m api.Memory, out uint64, attach func(*file) errno) errno {
-	f := &file{}
-	if e := attach(f); e != 0 {
-		return e
-	}
-	return g.add(m, out, f)
-}
-
-// sockListen(port, *fd)
-func sockListen(g *guest, m api.Memory, a []uint64) errno {
-	return g.addSocket(m, a[1], func(f *file) errno { return g.net.listen(f, place{port: uint16(a[0])}) })
-}
-
-// sockListenAt(*address, port, *fd)
-func sockListenAt(g *guest, m api.Memory, a []uint64) errno {
-	return g.addSocket(m, a[2], func(f *file) errno { return g.net.listen(f, placeAt(m, a)) })
-}
-
-// sockDial(*address, port, *fd)
-func sockDial(g *guest, m api.Memory, a []uint64) errno {
-	return g.addSocket(m, a[2], func(f *file) errno { return g.dial(f, place{}, placeAt(m, a)) })
-}
-
-// sockBind(port, *fd)
-func sockBind(g *guest, m api.Memory, a []uint64) errno {
-	return g.addSocket(m, a[1], func(f *file) errno { return g.net.bind(f, place{port: uint16(a[0])}) })
-}
-
-// sockAim(fd, *address, port) connects a UDP socket.
-func sockAim(g *guest, m api.Memory, a []uint64) errno {
-	s := g.socket(a[0])
-	if s == nil {
-		return eBADF
-	}
-	g.net.connect(s, placeAt(m, a[1:]))
-	return 0
 }

@@ -102,21 +102,15 @@ func Functions(module []byte) ([]string, error) {
 	return names, nil
 }
 
-// WithBreakpoints returns a copy of a module that calls Config.Entering with i whenever the i-th of
-// its Functions is called, if selected[i] is set. Calls that the compiler has inlined are not
-// reported. A module of an earlier release cannot report calls: the error is then ErrNoBreakpoints.
-func WithBreakpoints(module []byte, selected []bool) ([]byte, error) {
-	return patchModule(module, selected, true)
-}
-
-// WithBreakpoints compiles the result of the function WithBreakpoints for p's module, as p was
-// compiled. Both programs share their initial data, so p must be closed last.
+// WithBreakpoints compiles a copy of p's module that calls Config.Entering with i whenever the i-th of
+// its Functions is called, if selected[i] is set. Calls that the compiler has inlined are not reported.
+// Both programs share their initial data, so p must be closed last.
 func (p *Program) WithBreakpoints(module []byte, selected []bool) (*Program, error) {
 	code, err := patchModule(module, selected, p.image == nil)
 	if err != nil {
 		return nil, err
 	}
-	e, err := (*p.translate)(code, p.image)
+	e, err := p.translate(code, p.image)
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +135,7 @@ func patchModule(module []byte, selected []bool, withData bool) ([]byte, error) 
 		case id == sectionImport:
 			enter = importIndex(section, ownModule, enterCall)
 		case id == sectionCode && enter < 0:
-			return nil, ErrNoBreakpoints
+			return nil, missingCallError(enterCall)
 		case id == sectionCode:
 			content = patchCode(section, selected, enter)
 		}
@@ -149,9 +143,6 @@ func patchModule(module []byte, selected []bool, withData bool) ([]byte, error) 
 	}
 	return bytes.Join(parts, nil), nil
 }
-
-// ErrNoBreakpoints reports a module that cannot have breakpoints.
-var ErrNoBreakpoints = errors.New("an earlier release has built the module: build it again")
 
 // importIndex returns the index of an imported function, or -1. Go imports nothing but functions.
 func importIndex(section []byte, module, name string) int {

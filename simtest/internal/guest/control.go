@@ -89,18 +89,18 @@ const (
 
 // controlBlock is the memory that the program's runtime shares with the host.
 type controlBlock struct {
-	memory api.Memory // nil: the program has not attached; modules of earlier releases never do
+	memory api.Memory // nil until the program has attached
 	at     uint64
 
-	// These are 0 for a module whose runtime does not call layout.
+	// The call layout sets these.
 	locks    uint64 // the offset of simLocks in a g
 	funcData uint64 // the address to which the offsets of functions' data are relative
 
-	// These are 0 for a module whose runtime does not call machine.
+	// The call machine sets these.
 	quiet    uint64 // the offset in a g of the word that is not 0 during output
 	switches uint64 // the address of simSwitches
 
-	clock *sharedClock // nil for a module whose runtime does not call share_clock
+	clock *sharedClock // nil until the call share_clock
 }
 
 // attach(*control block) gives the runtime its schedule.
@@ -114,8 +114,8 @@ func attach(g *guest, m api.Memory, a []uint64) errno {
 	return 0
 }
 
-// layout(locks, funcData) completes the control block. The shared memory cannot grow, since it has
-// no version and modules of earlier releases still run.
+// layout(locks, funcData) completes the control block. The shared memory has no version, so a new
+// field needs a new call in startupCalls.
 func layout(g *guest, _ api.Memory, a []uint64) errno {
 	g.control.locks, g.control.funcData = a[0], a[1]
 	return 0

@@ -178,15 +178,6 @@ func (g *guest) socket(fd uint64) *socket {
 	return nil
 }
 
-// sockSend(fd, *address, port, *bytes, n)
-func sockSend(g *guest, m api.Memory, a []uint64) errno {
-	s := g.socket(a[0])
-	if s == nil {
-		return eBADF
-	}
-	return g.send(s, s.address, placeAt(m, a[1:]), view(m, a[3], a[4]))
-}
-
 // sockReceive(fd, *bytes, n, *address and port, *received)
 func sockReceive(g *guest, m api.Memory, a []uint64) errno {
 	s := g.socket(a[0])

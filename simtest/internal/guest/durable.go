@@ -154,16 +154,6 @@ func lockFile(g *guest, _ api.Memory, a []uint64) errno {
 	return 0
 }
 
-// recordLockHolder(fd, wanted lock, *conflicting lock)
-func recordLockHolder(g *guest, m api.Memory, a []uint64) errno {
-	f := g.file(a[0])
-	if f == nil {
-		return eBADF
-	}
-	putUint32(m, a[2], uint32(g.conflictingLock(f, recordKind, lock(a[1]))))
-	return 0
-}
-
 // room(*total, *free) tells the size of the disk and what is left of it, in bytes.
 func room(g *guest, m api.Memory, a []uint64) errno {
 	usage, err := g.fs.GetDiskUsage("/")

@@ -60,8 +60,7 @@ const (
 	machineQuiet, machineSwitches, machineLines     = 16, 20, 24
 )
 
-// attachMachine(*block) draws the machine. Modules of earlier releases do not call it, and so keep
-// their runs.
+// attachMachine(*block) draws the machine.
 func attachMachine(g *guest, m api.Memory, a []uint64) errno {
 	r, block := g.env.Rand("guest machine"), a[0]
 	g.machine = drawMachine(r)

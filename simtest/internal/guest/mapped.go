@@ -135,19 +135,6 @@ func (g *guest) conflictingMap(f *file, v *mapping) *mapping {
 	return nil
 }
 
-// mapFile(fd, offset, at, n) and mapWritable map a file into memory that the program has
-// allocated. Modules of earlier releases call them.
-func mapFile(g *guest, m api.Memory, a []uint64) errno     { return g.mapInto(m, a, 0) }
-func mapWritable(g *guest, m api.Memory, a []uint64) errno { return g.mapInto(m, a, mapWrite) }
-
-func (g *guest) mapInto(m api.Memory, a []uint64, flags mapFlags) errno {
-	f := g.regular(a[0])
-	if f == nil {
-		return eBADF
-	}
-	return g.addMap(m, f, mapping{memory: a[2], from: int64(a[1]), length: int64(a[3]), backed: int64(a[3]), flags: flags})
-}
-
 // addMap fills the memory of a mapping and registers it. f is nil for anonymous memory.
 func (g *guest) addMap(m api.Memory, f *file, v mapping) errno {
 	if f != nil {
@@ -253,9 +240,6 @@ func munmap(g *guest, m api.Memory, a []uint64) errno {
 	}
 	return g.removeMap(m, found)
 }
-
-// unmapFile(at) is the munmap of modules of earlier releases.
-func unmapFile(g *guest, m api.Memory, a []uint64) errno { return g.removeMap(m, g.mapAround(a[0])) }
 
 func (g *guest) removeMap(m api.Memory, i int) errno {
 	if i < 0 {

@@ -1,13 +1,14 @@
 package guest
 
+import "fmt"
+
 // Program is a compiled module. Any number of guests may run it at the same time, in any number of simulations.
 type Program struct {
 	engine      engine
 	image       *image         // of the memory at the start; nil: the module has it
 	frames      *programFrames // nil without an image
 	sharesImage bool           // another program closes the image
-	// translate is a pointer, so that Program stays comparable.
-	translate *func(code []byte, start *image) (engine, error)
+	translate   func(code []byte, start *image) (engine, error)
 }
 
 // engine runs a module as machine code. A guest does the same in every engine, call for call.
@@ -36,7 +37,7 @@ func CompilePortable(module []byte, cache string) (*Program, error) {
 }
 
 func compile(module []byte, translate func(code []byte, start *image) (engine, error)) (*Program, error) {
-	p := &Program{translate: &translate}
+	p := &Program{translate: translate}
 	if code, data, err := split(module); err == nil {
 		if p.image, err = newImage(data); err == nil {
 			module = code
@@ -65,4 +66,30 @@ func (p *Program) Close() error {
 		p.image.close()
 	}
 	return p.engine.close()
+}
+
+// startupCalls are the functions of ownModule that the runtime of every program imports.
+var startupCalls = []string{"attach", "layout", "machine", "share_clock", enterCall}
+
+// CheckRuntime returns an error if a module lacks the runtime that simulate build adds. Such a
+// module might run, but the simulator would control neither its goroutines nor its machine.
+func CheckRuntime(module []byte) error {
+	var imports []byte
+	for in := module[min(moduleHeader, len(module)):]; len(in) > 0 && imports == nil; {
+		section, rest := cutSized(in[1:])
+		if in[0] == sectionImport {
+			imports = section
+		}
+		in = rest
+	}
+	for _, name := range startupCalls {
+		if importIndex(imports, ownModule, name) < 0 {
+			return missingCallError(name)
+		}
+	}
+	return nil
+}
+
+func missingCallError(name string) error {
+	return fmt.Errorf("the program does not import %s of %s: build it again with simulate build", name, ownModule)
 }

@@ -27,8 +27,8 @@ type Program struct {
 	Race bool
 	// Library is MODULE@VERSION, which replaces the version that the program requires; "": none.
 	Library string
-	// Constants, if not nil, get other values. It is a pointer so that Program stays comparable.
-	Constants *[]Constant
+	// Constants get other values.
+	Constants []Constant
 
 	Log io.Writer // if not nil, receives which packages were compiled without their Linux code
 }
@@ -87,13 +87,11 @@ func (p Program) build(c *compilation) error {
 	c.gocmd, c.scratch, c.target, c.tags, c.standard = g, scratch, target, p.Tags, replaced
 	c.cover, c.coverPackages = p.Cover, p.CoverPackages
 	c.library = p.Library
-	if p.Constants != nil {
-		for i, k := range *p.Constants {
-			if err := k.Validate(); err != nil {
-				return err
-			}
-			c.overrides = append(c.overrides, &override{Constant: k, index: i, conversions: map[sourceLine]string{}})
+	for i, k := range p.Constants {
+		if err := k.Validate(); err != nil {
+			return err
 		}
+		c.overrides = append(c.overrides, &override{Constant: k, index: i, conversions: map[sourceLine]string{}})
 	}
 	if p.Race {
 		if err := c.enableRace(p); err != nil {

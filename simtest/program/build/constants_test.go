@@ -27,7 +27,7 @@ func main() { println(plain.Size, plain.Twice, linux.Size, adler32.Checksum(nil)
 	}.write(t, t.TempDir())
 	values := []string{"8", "16"}
 	p := Program{Dir: dir, Package: ".", Output: filepath.Join(t.TempDir(), "a.wasm"), Library: "example.test/plain@v1.0.0", Cover: true, CoverPackages: "example.test/..."}
-	p.Constants = &[]Constant{{"plain.Size", values}, {"plain.base", values}, {"linux.Size", values}, {"adler32.nmax", values}}
+	p.Constants = []Constant{{"plain.Size", values}, {"plain.base", values}, {"linux.Size", values}, {"adler32.nmax", values}}
 	if err := p.Build(); err != nil {
 		t.Fatal(err)
 	}

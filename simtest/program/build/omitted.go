@@ -15,8 +15,7 @@ import (
 const omissionSection = "simulacrum.omissions"
 
 // Omissions returns a line for each difference from Linux that a compiled module does not report as a
-// guest.Substitute when it runs: tests that were left out, and in a module of an earlier release, the
-// packages with other code.
+// guest.Substitute when it runs: the tests that were left out.
 func Omissions(module []byte) []string { return readSection[string](module, omissionSection) }
 
 // suspectSubstitutes describes the program's packages whose portable code may behave differently.

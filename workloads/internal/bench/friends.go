@@ -198,8 +198,6 @@ func (x *graphTxn) leave(a int64) {
 	x.changeEdges("DELETE FROM friends WHERE a = $1", "DELETE FROM friends WHERE b = $1", a)
 }
 
-func (w *friends) Sweep(int) []driver.Step { return nil }
-
 func (w *friends) ReadBack(t env.Task, c *driver.Client, slot int) error {
 	return w.EvaluateAtEnd(t, c, slot, []driver.Condition{
 		{Description: "a friendship exists in both directions", Query: "SELECT f.a, f.b FROM friends AS f LEFT JOIN friends AS g ON g.a = f.b AND g.b = f.a AND g.since = f.since WHERE g.a IS NULL LIMIT 3"},

@@ -159,8 +159,6 @@ func checkRowCount(s sysbench.Statement, res driver.SQLResult) string {
 	return fmt.Sprintf("%s: %d rows instead of %d", driver.FormatStatement(s.SQL, s.Args), n, s.Rows)
 }
 
-func (w *rows) Sweep(int) []driver.Step { return nil }
-
 // ReadBack checks that the sums are unchanged and that all inserted rows exist.
 func (w *rows) ReadBack(t env.Task, c *driver.Client, slot int) error {
 	n := w.Options.Rows

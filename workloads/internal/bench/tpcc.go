@@ -146,8 +146,6 @@ func touched(x *driver.Transaction, j tpcc.Job) {
 	}
 }
 
-func (w *orders) Sweep(int) []driver.Step { return nil }
-
 // ReadBack asks for the conditions when everything has healed.
 func (w *orders) ReadBack(t env.Task, c *driver.Client, slot int) error {
 	return w.EvaluateAtEnd(t, c, slot, w.conditions(func(n int) bool { return n != 11 }))

@@ -219,8 +219,6 @@ func (w *records) seen(rows [][]string, from string, only int) []history.Action 
 	return all
 }
 
-func (w *records) Sweep(int) []driver.Step { return nil }
-
 // ReadBack reads all records.
 func (w *records) ReadBack(t env.Task, c *driver.Client, slot int) error {
 	if slot > 0 {

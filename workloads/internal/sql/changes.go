@@ -50,8 +50,6 @@ func newChanges(b *driver.Base) *changes {
 	return &changes{Opaque: driver.Opaque{Base: b, Key: allKey}, told: map[string]int{}}
 }
 
-func (w *changes) Setup(env.Task, *driver.Client) error { return nil }
-
 // Run implements Workload.
 func (w *changes) Run(t env.Task, c *driver.Client) {
 	for !c.Done() {

@@ -254,8 +254,6 @@ func (w *emails) read(t env.Task, x *driver.Transaction, table string, index boo
 	return nil
 }
 
-func (w *emails) Sweep(int) []driver.Step { return nil }
-
 // ReadBack reads the addresses of a slot by both indexes.
 func (w *emails) ReadBack(t env.Task, c *driver.Client, slot int) error {
 	return w.TransactUntilOK(t, c, func(x *driver.Transaction) error {

@@ -194,8 +194,6 @@ func (w *foreign) renumber(t env.Task, x *driver.Transaction, p, q int64) error 
 	return err
 }
 
-func (w *foreign) Sweep(int) []driver.Step { return nil }
-
 // ReadBack checks that the children that must survive exist.
 func (w *foreign) ReadBack(t env.Task, c *driver.Client, slot int) error {
 	if slot > 0 {

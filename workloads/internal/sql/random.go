@@ -251,8 +251,6 @@ func (w *random) duties() []driver.Requirement {
 	return all
 }
 
-func (w *random) Sweep(int) []driver.Step { return nil }
-
 func (w *random) Wants() []string { return driver.KindsOf(w.duties()) }
 
 func (w *random) Check(*history.History, driver.Context) []checker.Verdict {

@@ -51,7 +51,7 @@ func (w *regional) Setup(t env.Task, c *driver.Client) error {
 		list = append(list, "ALTER DATABASE defaultdb SURVIVE REGION FAILURE")
 	}
 	locality := "REGIONAL BY ROW"
-	switch w.WorkloadName {
+	switch w.Name() {
 	case global:
 		locality = "GLOBAL"
 	case domiciling:
@@ -61,7 +61,7 @@ func (w *regional) Setup(t env.Task, c *driver.Client) error {
 		list = append(list, "CREATE TABLE IF NOT EXISTS "+table+" (id INT PRIMARY KEY, email STRING NOT NULL CHECK (email <> ''), home STRING NOT NULL DEFAULT '"+
 			driver.Domicile+"' || gateway_region(), UNIQUE INDEX by_email (email)) LOCALITY "+locality)
 	}
-	if err := w.ExecSetup(t, c, list); err != nil || w.WorkloadName != domiciling {
+	if err := w.ExecSetup(t, c, list); err != nil || w.Name() != domiciling {
 		return err // clients begin while ranges are on their way
 	}
 	return w.placed(t, c)
@@ -116,7 +116,7 @@ func (w *regional) lookUp(t env.Task, x *driver.Transaction, i int) error {
 	if err != nil {
 		return err
 	}
-	if found := w.recordOwner(x, i, res); w.WorkloadName != global && (!found || res.Rows[0][1] != "t" && res.Rows[0][1] != "true") {
+	if found := w.recordOwner(x, i, res); w.Name() != global && (!found || res.Rows[0][1] != "t" && res.Rows[0][1] != "true") {
 		return nil
 	}
 	if far.Rows[0][0] != "0" {

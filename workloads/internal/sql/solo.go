@@ -93,8 +93,6 @@ func (s *soloScript) Once(t env.Task, c *driver.Client) driver.Outcome {
 	return driver.Outcome{Err: err}
 }
 
-func (s *soloScript) Sweep(int) []driver.Step { return nil }
-
 func (s *soloScript) Wants() []string { return nil }
 
 func (s *soloScript) Check(*history.History, driver.Context) []checker.Verdict {

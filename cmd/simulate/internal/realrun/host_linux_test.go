@@ -173,7 +173,7 @@ func TestWhatIsLeftOut(t *testing.T) {
 		t.Errorf("%v; want one fault in\n%s", err, d.Pinned)
 	}
 	for _, text := range []string{"1 aimed at a probe or role, 1 power-loss", "deadlocks, schema", "built-in scenario: checks.programs"} {
-		if !strings.Contains(d.Warnings, text) {
+		if !strings.Contains(strings.Join(d.Warnings, "\n"), text) {
 			t.Errorf("no %q in %q", text, d.Warnings)
 		}
 	}

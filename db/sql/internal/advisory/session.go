@@ -64,6 +64,8 @@ type Client interface {
 	Interrupted() error
 	// RunningTxn returns the transaction of the running statement, or nil. Any task may call it.
 	RunningTxn() *kv.Txn
+	// HoldsSnapshot reports whether the session may still read a database at an old timestamp.
+	HoldsSnapshot(database string) bool
 }
 
 // Session holds the locks of one connection. One task uses it at a time.

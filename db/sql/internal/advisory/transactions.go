@@ -14,22 +14,15 @@ import (
 type Transactions struct {
 	// Writing selects those that have written to the table with this ID.
 	Writing int64
-	// SnapshotIn selects those that hold a snapshot in this database. See SnapshotHolder.
+	// SnapshotIn selects those that hold a snapshot in this database. See Client.HoldsSnapshot.
 	SnapshotIn string
-}
-
-// SnapshotHolder is a Client whose transactions others can wait for.
-type SnapshotHolder interface {
-	// HoldsSnapshot reports whether the session may still read a database at an old timestamp.
-	HoldsSnapshot(database string) bool
 }
 
 func (which Transactions) selects(s *Session) bool {
 	if l := s.find(Key{Kind: Relation, ID: which.Writing}, RowExclusive); l != nil && l.inUse() {
 		return true
 	}
-	holder, ok := s.client.(SnapshotHolder)
-	return ok && which.SnapshotIn != "" && holder.HoldsSnapshot(which.SnapshotIn)
+	return which.SnapshotIn != "" && s.client.HoldsSnapshot(which.SnapshotIn)
 }
 
 // holdUntilEnd grants the session a lock on a VirtualTransaction key.

@@ -22,13 +22,7 @@ func (m *mutator) home(c *catalog.Column) scalar.Expr {
 		at = slices.Index(c.Type.Labels, s.Region)
 	}
 	if at < 0 {
-		r, ok := m.b.cat.(interface {
-			PrimaryRegion(t *catalog.Table) string
-		})
-		if !ok {
-			return nil
-		}
-		if at = slices.Index(c.Type.Labels, r.PrimaryRegion(m.t)); at < 0 {
+		if at = slices.Index(c.Type.Labels, m.b.cat.PrimaryRegion(m.t)); at < 0 {
 			return nil
 		}
 	}

@@ -19,10 +19,10 @@ type Format struct {
 	MatchHeader          bool // the names in the first line must be those of the columns
 	Freeze               bool
 
-	// forced lists the columns of FORCE_QUOTE, FORCE_NOT_NULL and FORCE_NULL, separated by commas.
-	forced [numForced]string
-	// columns is set by Bind. It is a pointer so that Format stays comparable.
-	columns *[]column
+	// forced lists the columns of FORCE_QUOTE, FORCE_NOT_NULL and FORCE_NULL.
+	forced [numForced][]string
+	// columns is set by Bind.
+	columns []column
 }
 
 // The options that apply to a list of columns.
@@ -47,7 +47,7 @@ func (f *Format) Bind(names []string, output bool) error {
 	switch {
 	case output && f.MatchHeader:
 		return sqlstate.New(sqlstate.FeatureNotSupported, "cannot use \"match\" with HEADER in COPY TO")
-	case output && f.forced[forceNotNull]+f.forced[forceNull] != "":
+	case output && (f.forced[forceNotNull] != nil || f.forced[forceNull] != nil):
 		return sqlstate.New(sqlstate.FeatureNotSupported, "COPY force_not_null and force_null are available only with COPY FROM")
 	case !output && (f.ForceAll || f.ForceQuote):
 		return sqlstate.New(sqlstate.FeatureNotSupported, "COPY force_quote is available only with COPY TO")
@@ -57,7 +57,7 @@ func (f *Format) Bind(names []string, output bool) error {
 		columns[i].name = name
 	}
 	for option, list := range f.forced {
-		for name := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
+		for _, name := range list {
 			i := slices.Index(names, name)
 			if i < 0 {
 				return sqlstate.New(sqlstate.InvalidColumnReference, "%s column %q not referenced by COPY", strings.ToUpper(forcedNames[option]), name)
@@ -65,13 +65,13 @@ func (f *Format) Bind(names []string, output bool) error {
 			columns[i].forced[option] = true
 		}
 	}
-	f.columns = &columns
+	f.columns = columns
 	return nil
 }
 
 // forces reports whether an option names column i.
 func (f *Format) forces(option, i int) bool {
-	return f.columns != nil && i < len(*f.columns) && (*f.columns)[i].forced[option]
+	return i < len(f.columns) && f.columns[i].forced[option]
 }
 
 // ParseOptions reads the options of COPY, in the new and the old syntax alike.
@@ -143,7 +143,8 @@ func (f *Format) set(name, value string) (err error) {
 		if value == "" || value == "*" {
 			return sqlstate.New(sqlstate.InvalidParameterValue, "argument to option %q must be a list of column names", name)
 		}
-		f.forced[slices.Index(forcedNames[:], name)], f.ForceQuote = value, f.ForceQuote || name == "force_quote"
+		f.forced[slices.Index(forcedNames[:], name)] = strings.Split(value, ",")
+		f.ForceQuote = f.ForceQuote || name == "force_quote"
 	case "encoding":
 		if v := strings.ToLower(strings.ReplaceAll(value, "-", "")); v != "utf8" && v != "unicode" && v != "sql_ascii" {
 			return sqlstate.New(sqlstate.FeatureNotSupported, "encoding %q is not supported", value).WithHint("Convert the data to UTF-8.")
@@ -162,7 +163,7 @@ func (f *Format) check(said map[string]string) error {
 		return sqlstate.New(sqlstate.SyntaxError, "cannot specify DELIMITER or NULL in BINARY mode")
 	case f.Binary && f.Header:
 		return sqlstate.New(sqlstate.FeatureNotSupported, "cannot specify HEADER in BINARY mode")
-	case !f.CSV && (quote || escape || f.ForceAll || f.forced != [numForced]string{}):
+	case !f.CSV && (quote || escape || f.ForceAll || len(slices.Concat(f.forced[:]...)) > 0):
 		return sqlstate.New(sqlstate.FeatureNotSupported, "COPY quote, escape and the force options are available only in CSV mode")
 	case f.Delimiter == '\n' || f.Delimiter == '\r':
 		return sqlstate.New(sqlstate.InvalidParameterValue, "COPY delimiter cannot be newline or carriage return")

@@ -113,7 +113,7 @@ func (r *Reader) begin() error {
 	if err := r.record(); err != nil || !r.f.MatchHeader || r.f.columns == nil {
 		return err
 	}
-	columns := *r.f.columns
+	columns := r.f.columns
 	if len(r.fields) != len(columns) {
 		return bad("wrong number of fields in header line: got %d, expected %d", len(r.fields), len(columns))
 	}

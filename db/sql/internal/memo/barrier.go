@@ -7,9 +7,6 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// BarrierOp is the last operator.
-const BarrierOp = LockRowsOp + 1
-
 // Barrier passes on the rows of its input, which has removed those that a policy or a
 // security-barrier view hides. Rules do not match through it, so an expression above it sees no hidden
 // row. The exceptions must ask Memo.Leakproof. It has no counterpart in a plan.

@@ -5,9 +5,6 @@ import (
 	"simulacrum/db/sql/plan"
 )
 
-// LockRowsOp and the operators after it are not counted by NumOps, because its value is released.
-const LockRowsOp = NumOps
-
 // PreferLookup is a Join.Hint that chooses a lookup join whenever an index allows one.
 const PreferLookup = "PREFER LOOKUP"
 

@@ -53,9 +53,6 @@ func (m *Memo) NewTableCol(t *catalog.Table, c *catalog.Column) scalar.Col {
 // Col describes a column.
 func (m *Memo) Col(c scalar.Col) *ColMeta { return &m.cols[c] }
 
-// SetType changes a column's type, which a placeholder may have left open.
-func (m *Memo) SetType(c scalar.Col, t *types.Type) { m.cols[c].Type = t }
-
 // Var returns the column as an expression.
 func (m *Memo) Var(c scalar.Col) *scalar.Var { return &scalar.Var{Col: c, Typ: m.cols[c].Type} }
 

@@ -91,7 +91,8 @@ const (
 	RecursiveOp
 	MutateOp
 	RowLoopOp
-	NumOps
+	LockRowsOp
+	BarrierOp
 )
 
 type (

@@ -13,8 +13,9 @@ import (
 // testCatalog has the built-in types and one table, t (a int8).
 type testCatalog struct{}
 
-func (testCatalog) Setting(string) string  { return "" }
-func (testCatalog) Notice(*sqlstate.Error) {}
+func (testCatalog) Setting(string) string           { return "" }
+func (testCatalog) Notice(*sqlstate.Error)          {}
+func (testCatalog) TruncateNames(sql string) string { return sql }
 
 func (testCatalog) Type(name *tree.TypeName) (*types.Type, error) {
 	if t := types.Named(name.Name[0]); t != nil {

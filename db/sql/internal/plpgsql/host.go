@@ -18,6 +18,8 @@ type Catalog interface {
 	Setting(name string) string
 	// Notice sends a message to the client, subject to client_min_messages. n.Severity is set.
 	Notice(n *sqlstate.Error)
+	// TruncateNames returns sql with its long identifiers cut.
+	TruncateNames(sql string) string
 }
 
 // Host runs SQL for one call of a routine, in the caller's transaction. Its methods may return
@@ -87,18 +89,4 @@ type Rows struct {
 	// OutArgs is set for CALL. For each column it holds the index of the corresponding argument, in
 	// the order in which the arguments are written, or -1 if the argument was omitted.
 	OutArgs []int
-}
-
-// NameTruncator is implemented by a Catalog that limits the length of identifiers.
-type NameTruncator interface {
-	// TruncateNames returns sql with its long identifiers cut.
-	TruncateNames(sql string) string
-}
-
-// TruncateNames calls the method of cat if that is a NameTruncator, and otherwise returns sql.
-func TruncateNames(cat Catalog, sql string) string {
-	if t, ok := cat.(NameTruncator); ok {
-		return t.TruncateNames(sql)
-	}
-	return sql
 }

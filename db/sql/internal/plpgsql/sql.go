@@ -185,7 +185,7 @@ func (d *dynamicQuery) parse(f *frame) (list []*Statement, args []types.Datum) {
 		v := f.eval(q)
 		args, params = append(args, v.datum), append(params, v.typ)
 	}
-	all, err := parser.Parse(TruncateNames(f.host, text))
+	all, err := parser.Parse(f.host.TruncateNames(text))
 	f.check(err)
 	for _, s := range all {
 		s.Ints.SetWidth(f.fn.def.NarrowInt)

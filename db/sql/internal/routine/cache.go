@@ -69,7 +69,7 @@ func compile(cat plpgsql.Catalog, r *plan.Routine, validate bool) (e *compiled, 
 		return e, err
 	}
 	def := plpgsql.Definition{Name: d.Name, Signature: d.Signature(), Returns: d.Returns, Set: d.Set, Validate: validate, NarrowInt: d.NarrowInt,
-		Body: plpgsql.TruncateNames(cat, d.Body)}
+		Body: cat.TruncateNames(d.Body)}
 	switch {
 	case d.Procedure:
 		def.Kind = plpgsql.KindProcedure
@@ -137,7 +137,7 @@ func Do(h plpgsql.Host, s *tree.Do) error {
 	const name = "inline_code_block"
 	narrow := h.Format().Postgres && h.Setting("default_int_size") == "4"
 	f, err := plpgsql.Compile(h, plpgsql.Definition{Kind: plpgsql.KindInline, Name: name, Signature: name, Returns: types.VoidType, NarrowInt: narrow,
-		Body: plpgsql.TruncateNames(h, s.Body.Value)})
+		Body: h.TruncateNames(s.Body.Value)})
 	if err == nil {
 		_, err = f.Run(h, plpgsql.Call{})
 	}

@@ -40,7 +40,7 @@ func compileSQL(cat plpgsql.Catalog, r *plan.Routine) (*sqlBody, error) {
 
 func parseBody(cat plpgsql.Catalog, r *catalog.Routine) ([]parser.Statement, error) {
 	if !r.Standard {
-		return parser.Parse(plpgsql.TruncateNames(cat, r.Body))
+		return parser.Parse(cat.TruncateNames(r.Body))
 	}
 	body, err := parser.ParseStandardBody(r.Body)
 	if err != nil {

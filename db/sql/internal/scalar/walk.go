@@ -192,11 +192,6 @@ func Cols(e Expr) []Col {
 	return slices.Compact(out)
 }
 
-// OuterCols returns the columns that e refers to and that are not among input, in ascending order.
-func OuterCols(e Expr, input []Col) []Col {
-	return slices.DeleteFunc(Cols(e), func(c Col) bool { return slices.Contains(input, c) })
-}
-
 // VolatilityOf is the greatest volatility of anything in e. Placeholders and subqueries count as Stable: they are known when the statement runs.
 func VolatilityOf(e Expr) Volatility {
 	v := Immutable

@@ -24,9 +24,3 @@ func libraryFiles() (map[string][]byte, error) {
 func libraryModules() []string {
 	return []string{"github.com/bgentry/speakeasy", "github.com/cheggaaa/pb/v3", netModule, "golang.org/x/sys"}
 }
-
-// WantsLinux reports whether a package is compiled from its files for Linux although it has some for
-// WebAssembly.
-//
-// Deprecated: that is now the rule for all packages.
-func WantsLinux(importPath string) bool { return true }

@@ -16,10 +16,7 @@ package overlay
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"embed"
-	"encoding/hex"
-	"fmt"
 	"io/fs"
 	"maps"
 	"slices"
@@ -115,26 +112,4 @@ func below(dir string) (map[string][]byte, error) {
 		return err
 	})
 	return files, err
-}
-
-// Digest returns a hash of all changes that this package makes to programs.
-//
-// Deprecated: It omits the code that applies the changes. Use Digest of package build.
-func Digest() (string, error) {
-	h := sha256.New()
-	for _, e := range append(edits(), raceEdits()...) {
-		fmt.Fprintln(h, e)
-	}
-	fmt.Fprintln(h, Experiments())
-	fmt.Fprintln(h, hookFiles()) // package fmt sorts the keys
-	for _, dir := range []string{"race", "std", "lib"} {
-		files, err := below(dir)
-		if err != nil {
-			return "", err
-		}
-		for _, name := range slices.Sorted(maps.Keys(files)) {
-			fmt.Fprintf(h, "%s %s\n", name, files[name])
-		}
-	}
-	return hex.EncodeToString(h.Sum(nil)), nil
 }

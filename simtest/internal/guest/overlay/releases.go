@@ -20,11 +20,6 @@ func Releases() []string { return []string{go126, go127} }
 // download it.
 func Toolchain() string { return "go1.27.3" }
 
-// WrittenFor is the oldest release of Go that can build guests.
-//
-// Deprecated: use [Releases].
-const WrittenFor = go126
-
 // Knows reports whether a version of Go, such as "go1.27.3", belongs to one of the Releases. The
 // edits may well apply to another release, but its runtime could bypass them unnoticed.
 func Knows(goVersion string) bool { return slices.Contains(Releases(), releaseOf(goVersion)) }

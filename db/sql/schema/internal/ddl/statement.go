@@ -118,23 +118,15 @@ type Runner interface {
 	Notice(format string, args ...any)
 	// Within has what Run reads of a table's primary index end at a span of keys; an empty one undoes that.
 	Within(table catalog.ID, s keys.Span)
-}
-
-// RunnerAs returns a Runner whose Run has the privileges and policies of a user.
-func RunnerAs(r Runner, user string) Runner {
-	if session, ok := r.(sessionRunner); ok {
-		r = userRunner{session, user}
-	}
-	return r
-}
-
-type sessionRunner interface {
-	Runner
+	// RunAs is like Run, with the privileges and policies of a user.
 	RunAs(user, sql string, fn func(b *types.Batch) error) error
 }
 
+// RunnerAs returns a Runner whose Run has the privileges and policies of a user.
+func RunnerAs(r Runner, user string) Runner { return userRunner{r, user} }
+
 type userRunner struct {
-	sessionRunner
+	Runner
 	user string
 }
 

@@ -45,6 +45,12 @@ type Virtual interface {
 	TableByID(id catalog.ID) *catalog.Table
 	// Schema is the name of the schema that the table is in.
 	Schema(t *catalog.Table) string
+	// ForPostgres returns a table with the columns that it has in PostgreSQL's dialect.
+	ForPostgres(*catalog.Table) *catalog.Table
+	// Missing reports whether PostgreSQL has a catalog of this name that is not implemented.
+	Missing(schema, name string) bool
+	// Statistics returns estimates for a table.
+	Statistics(*catalog.Table) *catalog.Statistics
 }
 
 // Catalog resolves names and checks privileges for one session. The optimizer's builder finds several
@@ -209,9 +215,7 @@ func (c *Catalog) Table(n tree.TableName) (*catalog.Table, error) {
 		}
 	}
 	o, _ := c.Find(n)
-	if v, ok := c.Virtual.(interface {
-		Missing(schema, name string) bool
-	}); ok && o == nil && v.Missing(n.Schema, n.Table) {
+	if c.Virtual != nil && o == nil && c.Virtual.Missing(n.Schema, n.Table) {
 		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "system catalog %q is not supported", DisplayName(n)).At(n.Position())
 	}
 	if o == nil || o.Table == nil {
@@ -234,10 +238,8 @@ func (c *Catalog) Table(n tree.TableName) (*catalog.Table, error) {
 
 // inDialect returns a virtual table with the columns that it has in the session's dialect.
 func (c *Catalog) inDialect(t *catalog.Table) *catalog.Table {
-	if v, ok := c.Virtual.(interface {
-		ForPostgres(*catalog.Table) *catalog.Table
-	}); ok && c.Session.Postgres {
-		return v.ForPostgres(t)
+	if c.Virtual != nil && c.Session.Postgres {
+		return c.Virtual.ForPostgres(t)
 	}
 	return t
 }
@@ -302,10 +304,8 @@ func (c *Catalog) FullName(t *catalog.Table) tree.TableName {
 
 // Statistics implements catalog.Reader.
 func (c *Catalog) Statistics(t *catalog.Table) *catalog.Statistics {
-	if v, ok := c.Virtual.(interface {
-		Statistics(*catalog.Table) *catalog.Statistics
-	}); ok && t.Kind == catalog.VirtualKind {
-		return v.Statistics(t)
+	if c.Virtual != nil && t.Kind == catalog.VirtualKind {
+		return c.Virtual.Statistics(t)
 	}
 	if s := c.Snapshot.Stats[t.ID]; s != nil && len(s.Columns) > 0 { // INJECT STATISTICS '[]' leaves none
 		return s

@@ -15,7 +15,7 @@ func TestEveryStatementIsDeclared(t *testing.T) {
 		declared[d.kind.String()] = d.needs != ""
 	}
 	dispatched := map[string]bool{}
-	for _, file := range []string{"../../../conn/statement.go", "../../../build/builder.go", "../../dispatch.go", "../../run.go"} {
+	for _, file := range []string{"../../../conn/statement.go", "../../../internal/build/builder.go", "../../dispatch.go", "../../run.go"} {
 		source, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
