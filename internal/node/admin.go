@@ -33,7 +33,7 @@ const (
 	opHealth        Op = "health"
 )
 
-// Request is an administrative request. It needs the same certificate as a node.
+// Request is an administrative request. It needs the same certificate or secret as a node.
 type Request struct {
 	Op   Op
 	Node kv.NodeID `json:",omitempty"` // to decommission or recommission
@@ -75,13 +75,13 @@ type Status struct {
 
 // Ask sends a request to the node at an address. certs is a folder of WriteCertificates, or "".
 func Ask(ctx context.Context, address, certs string, q Request) (Response, error) {
-	s, err := loadSecurity(certs)
+	s, err := adminSecurity(certs)
 	if err != nil {
 		return Response{}, err
 	}
 	r, err := s.ask(ctx, address, q)
 	if op := (*net.OpError)(nil); isRefusal(err) {
-		err = &run.UsageError{What: fmt.Sprintf("%s: %v", address, err), Remedy: certificateRemedy}
+		err = &run.UsageError{What: fmt.Sprintf("%s: %v", address, err), Remedy: remedyFor(err)}
 	} else if errors.As(err, &op) && op.Op == "dial" {
 		err = &run.UsageError{What: err.Error(), Remedy: "name a running node with -host"}
 	} else if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) {
@@ -133,9 +133,10 @@ func (n *Node) serveAdmin(c net.Conn) {
 	_ = socket.WriteJSON(c, r)
 }
 
-// describeCaller returns the address of a connection, and the serial number of its certificate.
+// describeCaller returns the address of a connection, and the serial number of its certificate if an
+// authority has issued that.
 func describeCaller(c net.Conn) string {
-	if secure, ok := c.(*tls.Conn); ok {
+	if secure, ok := c.(*tls.Conn); ok && len(secure.ConnectionState().VerifiedChains) > 0 {
 		return fmt.Sprintf("%s with certificate %X", c.RemoteAddr(), secure.ConnectionState().PeerCertificates[0].SerialNumber)
 	}
 	return c.RemoteAddr().String()

@@ -26,7 +26,7 @@ type Config struct {
 	Join      []string
 	Locality  placement.Locality
 	Certs     string // a folder of WriteCertificates; "": no TLS
-	Trust     bool   // clients log in without a password
+	Trust     bool   // clients log in without a password, and without Certs, peers need no secret
 	StoreKeys []crypt.Key
 	Knobs     map[string]int64
 

@@ -40,7 +40,7 @@ func (n *Node) join(ctx context.Context, peers []string) (Response, error) {
 		case r.Mistake != nil:
 			return r, r.Mistake
 		case isRefusal(err):
-			return r, &run.UsageError{What: fmt.Sprintf("cannot join %s: %v", peer, err), Remedy: certificateRemedy}
+			return r, &run.UsageError{What: fmt.Sprintf("cannot join %s: %v", peer, err), Remedy: remedyFor(err)}
 		}
 		n.waitingToJoin(peer, err.Error()+" (the first node of a cluster starts without -join)")
 		time.Sleep(joinPause)

@@ -36,7 +36,7 @@ type Node struct {
 	cfg      Config
 	log      *logger
 	store    *store
-	security *security // nil without certificates
+	security *security
 	listener net.Listener
 	world    *realenv.World
 	proc     *realenv.Proc
@@ -86,7 +86,7 @@ func (n *Node) Start(ctx context.Context) error {
 }
 
 func (n *Node) start(ctx context.Context) (err error) {
-	if n.security, err = loadSecurity(n.cfg.Certs); err != nil {
+	if n.security, err = nodeSecurity(&n.cfg); err != nil {
 		return err
 	}
 	address, err := n.cfg.listenAddress()

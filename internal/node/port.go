@@ -41,17 +41,21 @@ func (n *Node) serve() {
 func (n *Node) route(raw net.Conn) error {
 	_ = raw.SetDeadline(time.Now().Add(pgwire.LoginTime))
 	c, first, err := peek(raw, 1)
-	switch secure := n.security != nil; {
+	switch secure := n.security.hasCertificates(); {
 	case err != nil:
 		return err
 	case first[0] == 0: // the high byte of a startup message's length
 		return n.negotiatePostgres(c)
 	case first[0] == tlsHandshake && secure:
 		return n.routeTLS(tls.Server(c, n.security.server))
+	case first[0] == tlsHandshake && n.security.server != nil:
+		return n.serveOwner(tls.Server(c, n.security.server))
 	case first[0] == tlsHandshake:
 		return refuse(c, "the node has no certificates")
 	case first[0] == socket.Magic && secure:
-		return refuse(c, "the node requires a certificate")
+		return refuse(c, errNeedsCertificate)
+	case first[0] == socket.Magic && !n.security.open:
+		return refuse(c, errNeedsSecret)
 	case first[0] == socket.Magic:
 		return n.servePeer(c)
 	default:
@@ -78,6 +82,16 @@ func (n *Node) routeTLS(c *tls.Conn) error {
 	default:
 		return n.serveHTTP(c, true)
 	}
+}
+
+// serveOwner serves a node or an administrator that has the secret of this node's user.
+func (n *Node) serveOwner(c *tls.Conn) error {
+	if err := c.Handshake(); err != nil {
+		closeGracefully(c.NetConn())
+		return err
+	}
+	defer c.Close()
+	return n.servePeer(c)
 }
 
 // servePeer serves another node or an administrator.

@@ -21,7 +21,7 @@ const (
 
 // negotiatePostgres starts TLS if the node has certificates, and serves the client.
 func (n *Node) negotiatePostgres(c net.Conn) error {
-	if n.security == nil {
+	if !n.security.hasCertificates() {
 		return n.servePostgres(c)
 	}
 	for {

@@ -20,20 +20,65 @@ const (
 	postgresProtocol = "postgresql"
 )
 
-const certificateRemedy = "use -certs on all nodes or on none, with certificates from one folder of simulate node certs"
+const (
+	certificateRemedy = "use -certs on all nodes or on none, with certificates from one folder of simulate node certs"
+	secretRemedy      = "run all nodes and commands as one user with one HOME, or use -certs on all of them"
+)
 
-// security holds the TLS configurations of a node. A nil *security uses no TLS.
-type security struct {
-	dir            string
-	leaf           *x509.Certificate
-	server, client *tls.Config
+// remedyFor returns what to do about a refusal.
+func remedyFor(err error) string {
+	if errors.Is(err, errNeedsSecret) || errors.Is(err, errOtherSecret) {
+		return secretRemedy
+	}
+	return certificateRemedy
 }
 
-// loadSecurity reads a node's certificates. It returns nil if dir is empty.
-func loadSecurity(dir string) (*security, error) {
-	if dir == "" {
-		return nil, nil
+// security decides how a node or an administrator and its peers prove who they are.
+type security struct {
+	dir  string
+	leaf *x509.Certificate // nil without certificates
+	// server serves TLS. It is nil if the node is open, and its user has no secret.
+	server *tls.Config
+	// clients are tried in turn until a peer accepts one. nil stands for a connection without TLS.
+	clients []*tls.Config
+	// open is set if the node also serves peers that prove nothing.
+	open bool
+}
+
+// hasCertificates reports whether SQL and HTTP use TLS too.
+func (s *security) hasCertificates() bool { return s.leaf != nil }
+
+// nodeSecurity returns the security of a node.
+func nodeSecurity(c *Config) (*security, error) {
+	if c.Certs != "" {
+		return loadCertificates(c.Certs)
 	}
+	open := c.Trust || c.Routes != nil // the simulator's relay connects in the name of all nodes
+	secret, err := loadSecret(true)
+	switch {
+	case open && err != nil:
+		return &security{clients: []*tls.Config{nil}, open: true}, nil
+	case open:
+		return &security{server: secret, clients: []*tls.Config{nil, secret}, open: true}, nil
+	}
+	return &security{server: secret, clients: []*tls.Config{secret}}, err
+}
+
+// adminSecurity returns the security of a command. certs is a folder of WriteCertificates, or "".
+func adminSecurity(certs string) (*security, error) {
+	if certs != "" {
+		return loadCertificates(certs)
+	}
+	// A request has nothing to hide, so it is repeated without TLS for a node that needs no secret.
+	secret, err := loadSecret(false)
+	if err != nil {
+		return &security{clients: []*tls.Config{nil}}, nil
+	}
+	return &security{clients: []*tls.Config{secret, nil}}, nil
+}
+
+// loadCertificates reads a folder of WriteCertificates.
+func loadCertificates(dir string) (*security, error) {
 	refuse := func(err error) (*security, error) {
 		return nil, &run.UsageError{File: dir, What: err.Error(), Remedy: "name the folder that simulate node certs has written for this host"}
 	}
@@ -70,12 +115,12 @@ func loadSecurity(dir string) (*security, error) {
 	// routeTLS checks the other direction after the handshake, where it can send the reason.
 	client := mutual.Clone()
 	client.VerifyConnection = func(state tls.ConnectionState) error { return checkNodeName(state.PeerCertificates[0]) }
-	return &security{dir: dir, leaf: cert.Leaf, server: server, client: client}, nil
+	return &security{dir: dir, leaf: cert.Leaf, server: server, clients: []*tls.Config{client}}, nil
 }
 
 // checkAddress returns an error if peers would reject the node's certificate at this address.
 func (s *security) checkAddress(address string) error {
-	if s == nil {
+	if !s.hasCertificates() {
 		return nil
 	}
 	if err := checkNodeName(s.leaf); err != nil {
@@ -89,11 +134,13 @@ func (s *security) checkAddress(address string) error {
 }
 
 // dial connects to a node and greets it.
-func (s *security) dial(address string, hello socket.Hello) (net.Conn, error) {
-	if s == nil {
-		return socket.Dial(address, nil, hello)
+func (s *security) dial(address string, hello socket.Hello) (c net.Conn, err error) {
+	for _, config := range s.clients {
+		if c, err = socket.Dial(address, config, hello); !isRefusal(err) || errors.Is(err, errOtherCluster) {
+			break
+		}
 	}
-	return socket.Dial(address, s.client, hello)
+	return c, err
 }
 
 // isRefusal reports whether one side of a connection has rejected the other, so that a retry cannot help.

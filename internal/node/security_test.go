@@ -88,7 +88,7 @@ func testPasswords(t *testing.T, n *Node) {
 }
 
 func testCertificates(t *testing.T, n *Node) {
-	foreign, err := loadSecurity(newCerts(t, "127.0.0.1"))
+	foreign, err := loadCertificates(newCerts(t, "127.0.0.1"))
 	check(t, err)
 	// These clients trust the node, so that it is the node that must refuse.
 	for name, change := range map[string]func(*tls.Config){
@@ -97,11 +97,11 @@ func testCertificates(t *testing.T, n *Node) {
 		"missing, as HTTPS": func(c *tls.Config) { c.Certificates, c.NextProtos = nil, nil },
 		"foreign": func(c *tls.Config) {
 			c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-				return &foreign.client.Certificates[0], nil
+				return &foreign.clients[0].Certificates[0], nil
 			}
 		},
 	} {
-		config := n.security.client.Clone()
+		config := n.security.clients[0].Clone()
 		change(config)
 		c, err := socket.Dial(n.Address(), config, socket.Hello{From: "test", Cluster: n.store.Cluster.ID})
 		if err == nil {
@@ -135,7 +135,7 @@ func testOtherCluster(t *testing.T, n *Node) {
 }
 
 func testMetrics(t *testing.T, n *Node) {
-	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: n.security.client.RootCAs}}}
+	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: n.security.clients[0].RootCAs}}}
 	for scheme, want := range map[string]string{"https": `simulacrum_replicas{node="n1",region="",zone=""} 2`, "http": "accepts only HTTPS"} {
 		r, err := client.Get(scheme + "://" + n.Address() + "/metrics")
 		check(t, err)

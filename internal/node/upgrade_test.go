@@ -145,6 +145,7 @@ func TestRollingUpgradeUnderPgbench(t *testing.T) {
 	cfg, current := newConfig(t), os.Args[0]
 	cfg.Dialect, cfg.Isolation = "postgresql", kv.IsolationPolicy{Honor: true, Default: kv.ReadCommitted}
 	maps.Copy(cfg.Knobs, RealSizes())
+	cfg.Trust = true // version 1 has no secret
 	old := buildVersion1(t)
 	c, err := StartLocal(limited(t), old, 3, cfg, func(n int, line string) { t.Logf("n%d: %s", n, line) })
 	check(t, err)

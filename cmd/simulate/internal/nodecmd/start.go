@@ -106,7 +106,7 @@ func nodeFlags(f *flag.FlagSet, cfg *node.Config) {
 		return err
 	})
 	f.StringVar(&cfg.Certs, "certs", "", "this host's `folder` of simulate node certs: requires TLS of clients, and certificates of nodes")
-	f.BoolVar(&cfg.Trust, "trust", false, "let clients log in without a password; only on loopback")
+	f.BoolVar(&cfg.Trust, "trust", false, "let every user of this machine log in without a password, and administer the node; only on loopback")
 	f.Func("store-key", "encrypt the store with the 32 bytes in this `file`; to change keys, repeat it with the old one", func(s string) error {
 		key, err := node.ReadStoreKey(s)
 		cfg.StoreKeys = append(cfg.StoreKeys, key)
