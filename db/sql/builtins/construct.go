@@ -260,9 +260,9 @@ func Coerce(e scalar.Expr, t *types.Type, kind types.CastKind) (scalar.Expr, err
 			return &scalar.Const{Typ: t}, nil
 		}
 		if from.Family == types.UnknownFamily {
-			cast.X = &scalar.Const{Value: e.Value, Typ: types.StringType}
+			cast.X = &scalar.Const{Value: e.Value, Typ: types.StringType, Literal: e.Literal}
 		}
-		if scalar.VolatilityOf(cast) != scalar.Immutable || category(t) == 'S' && printsBySession(from) {
+		if scalar.VolatilityOf(cast) != scalar.Immutable || category(t) == 'S' && PrintsBySession(from) {
 			if from.Family == types.UnknownFamily && holdsTimes(t) { // the session decides what it means, not whether it is well formed
 				if err := checkTimeSyntax(e.Value, t); err != nil {
 					return nil, err
@@ -321,15 +321,6 @@ func checkTimeSyntax(literal types.Datum, t *types.Type) (err error) {
 		}
 	}
 	return err
-}
-
-// printsBySession reports whether session variables affect the text of a type, although its cast to
-// text counts as immutable. A constant must print as a column with the same value does.
-func printsBySession(t *types.Type) bool {
-	if d := t.Family.Definition(); d != nil {
-		t = d.PartType(0)
-	}
-	return t.Family == types.FloatFamily || t.Family == types.DecimalFamily || t.Family == types.TupleFamily || t.Elem != nil && printsBySession(t.Elem)
 }
 
 // untyped takes an array of text literals for one of literals whose type the context decides, as CockroachDB does: ARRAY['1.2.3.4'] goes into an INET[].

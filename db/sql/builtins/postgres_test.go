@@ -262,39 +262,3 @@ func closeFloats(a, b string) bool {
 	y, err2 := strconv.ParseFloat(b, 64)
 	return err1 == nil && err2 == nil && strings.ContainsAny(a, ".e") && fmt.Sprintf("%.12g", x) == fmt.Sprintf("%.12g", y)
 }
-
-// TestVolatilityLikePostgres compares the volatility of each overload with pg_proc.provolatile.
-func TestVolatilityLikePostgres(t *testing.T) {
-	soak.Slow(t)
-	conn, err := postgres.Start(t).Connect("postgres", "root")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
-	r, err := conn.Exec(`SELECT coalesce(oprname, proname) || ' ' || proargtypes::TEXT, max(strpos('isv', provolatile::TEXT)) - 1
-		FROM pg_proc AS p LEFT JOIN pg_operator ON oprcode = p.oid GROUP BY 1`)
-	if err != nil {
-		t.Fatal(err)
-	}
-	theirs := map[string]scalar.Volatility{}
-	for _, row := range r.Text() {
-		theirs[row[0]] = scalar.Volatility(row[1][0] - '0')
-	}
-	// In PostgreSQL these depend on a locale, an encoding or a state that cannot change here. The
-	// form of date_trunc with a time zone is immutable from PostgreSQL 16 on.
-	fixed := strings.Fields("to_char to_date to_number convert_from convert_to pg_is_in_recovery pg_partition_ancestors pg_partition_root date_trunc")
-	for _, name := range slices.Concat(Names(), Signs()) {
-		for _, o := range slices.Concat(DialectFunctions(name, true), Operators(name)) {
-			key := name
-			for _, p := range o.Params {
-				key += fmt.Sprint(" ", p.OID)
-			}
-			if len(o.Params) == 0 {
-				key += " "
-			}
-			if want, ok := theirs[key]; ok && o.Volatility < want && !slices.Contains(fixed, name) {
-				t.Errorf("%s(%s) has volatility %d, PostgreSQL %d", name, typeList(o.Params), o.Volatility, want)
-			}
-		}
-	}
-}

@@ -56,7 +56,7 @@ func build() *tables {
 		addTextSearch, addJSONPaths, addSessionFunctions,
 		addNotifications,
 		addRanges, addGeometry, addGeometricRelations, addShards, addLargeObjects,
-		addPostgresOverloads,
+		declareVolatilities, addPostgresOverloads,
 	} {
 		part(b)
 	}

@@ -87,7 +87,12 @@ func (c *Conn) callRoutine(t env.Task, caller *exec.Context, r *plan.Routine, ar
 	if err := c.txn.cat.CheckExecute(current.Desc); err != nil && !(guard{c, t}).removesIndexEntry(current.Desc) {
 		return nil, err
 	}
-	err = c.inRoutine(t, caller, current.Desc, func(h *host) (err error) {
+	desc := current.Desc
+	if r.Config != nil {
+		desc = new(*desc)
+		desc.Config = slices.Concat(r.Config, desc.Config)
+	}
+	err = c.inRoutine(t, caller, desc, func(h *host) (err error) {
 		values, err = c.routines.cache.Call(h, &current, args)
 		return err
 	})

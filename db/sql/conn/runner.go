@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/exec"
 	"simulacrum/db/sql/internal/portal"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
@@ -133,6 +134,11 @@ func (r *runner) Describe(q *tree.Select) (names []string, cols []*types.Type, u
 		return nil, nil, nil, sqlstate.New(sqlstate.UndefinedParameter, "there is no parameter $%d", n)
 	}
 	return s.Prepared.Names, s.Prepared.Types, s.Prepared.Dependencies(), nil
+}
+
+// Settings implements schema.Runner.
+func (r *runner) Settings() (eval *scalar.Settings, nullsLast bool) {
+	return new(*r.c.vars.Eval), r.c.vars.Planner.NullsLast
 }
 
 // Within implements schema.Runner.

@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/sql/fetch"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
 )
 
@@ -109,7 +110,7 @@ func (k *exclusionKey) violation(x *plan.Exclusion, f *types.Format) error {
 			col := x.Table.Column(id)
 			names, values = append(names, col.Name), append(values, types.FormatText(key[i], col.Type, f))
 			if col.Hidden && col.Virtual {
-				names[i] = col.Computed
+				names[i] = tree.Unmarked(col.Computed)
 			}
 		}
 		return "(" + strings.Join(names, ", ") + ")=(" + strings.Join(values, ", ") + ")"

@@ -24,7 +24,7 @@ func TestFormats(t *testing.T) {
 	values := sampleValues(t)
 	formats.Run(t, "flow", func(s *formats.Suite) {
 		s.ExportedOnly = true
-		s.Skip("scalar.Settings", "SearchPath", "Region", "Replica")
+		s.Skip("scalar.Settings", "SearchPath", "Region", "Replica", "Pinned")
 		s.Only("kv.Txn", "Name") // db/kv has the full samples
 		s.Only("sqlstate.Error", "Code", "Message", "Detail", "Hint")
 		s.Only("types.Zone", "Name")

@@ -33,6 +33,9 @@ func (p *parser) primary() (x tree.Expr, field bool) {
 	case op:
 		switch t.text {
 		case "(":
+			if d, ok := tree.DialectBefore(p.lex.src[:t.start]); ok {
+				return &tree.InDialect{Pos: pos, Dialect: d, X: p.paren(pos)}, true
+			}
 			return p.paren(pos), true
 		case "*":
 			p.at++

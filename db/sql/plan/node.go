@@ -347,6 +347,8 @@ type (
 		// Keep is a buffer of rows for checks and cascades: for each of Columns the old value, then for each the new one; 0: none.
 		Keep  BufferID
 		Blind bool // UPSERT of all columns of a table without secondary indexes: the row need not be read
+		// Unreliable are the unique indexes whose entries prove no conflict. A check enforces them.
+		Unreliable []catalog.IndexID
 		// Follows, of ON UPDATE CASCADE, are the columns that take the values of the parent's key.
 		Follows []catalog.ColumnID
 		// Path is the full name of the table where Follows is set.

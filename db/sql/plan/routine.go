@@ -15,6 +15,8 @@ type Routine struct {
 	// Result is the type of the result, or of each row of a set. For a function that returns record
 	// it is the caller's column definition list, or types.RecordType if there is none.
 	Result *types.Type
+	// Config has variables that are set during the call, before those of the routine's SET clauses.
+	Config []catalog.Field
 }
 
 // TriggerCall describes the event for which a trigger function is called.

@@ -5,6 +5,7 @@ import (
 
 	"simulacrum/db/keys"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
 )
 
@@ -25,7 +26,7 @@ func Duplicate(x *Index, k keys.Key, cause error) *sqlstate.Error {
 		}
 		name := c.col.Name
 		if c.col.Hidden && c.col.Virtual { // an indexed expression
-			name = c.col.Computed
+			name = tree.Unmarked(c.col.Computed)
 		}
 		names = append(names, name)
 		if v.IsNull(0) {

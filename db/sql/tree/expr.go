@@ -156,6 +156,12 @@ type (
 		X    Expr
 		Type *TypeName
 	}
+	// InDialect is an expression that keeps the meaning of its dialect in every session.
+	InDialect struct {
+		Pos
+		Dialect Dialect
+		X       Expr
+	}
 	// Collate is x COLLATE name.
 	Collate struct {
 		Pos

@@ -142,6 +142,8 @@ func (p *printer) expr(n Node) bool {
 	case *Annotate:
 		p.at(x.X, bindPostfix)
 		p.put(":::", x.Type)
+	case *InDialect:
+		p.put(x.Dialect.Mark(), "(", x.X, ")")
 	case *Collate:
 		p.at(x.X, bindCollate)
 		p.put(" COLLATE ", name(x.Locale))

@@ -9,6 +9,7 @@ import (
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/internal/build"
 	"simulacrum/db/sql/parser"
+	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
 )
 
@@ -60,7 +61,7 @@ func (s *Source) indexAttribute(c *catalog.Column, earlier []string) *catalog.Co
 	}
 	base := c.Name
 	if indexed(c) {
-		if x, err := parser.ParseExpr(c.Computed); err == nil {
+		if x, err := parser.ParseExpr(tree.Unmarked(c.Computed)); err == nil {
 			base = build.IndexColumnName(x)
 		}
 	}

@@ -52,11 +52,11 @@ func (s *Source) constraints(t *catalog.Table) []constraint {
 	}
 	for i := range t.Uniques {
 		u := &t.Uniques[i]
-		all = append(all, constraint{name: u.Name, letter: "u", kind: "UNIQUE", columns: u.Columns, valid: u.Valid, comment: t.ConstraintComments[u.ID], details: withoutIndex(t, u)})
+		all = append(all, constraint{name: u.Name, letter: "u", kind: "UNIQUE", columns: u.Columns, valid: u.Valid, comment: t.ConstraintComments[u.ID], details: s.withoutIndex(t, u)})
 	}
 	for i := range t.Checks {
 		c := &t.Checks[i]
-		check, details := c.Expr, "CHECK (("+c.Expr+"))"
+		check, details := s.shown(c.Expr), "CHECK (("+s.shown(c.Expr)+"))"
 		if s.postgres() {
 			check = s.expression(t, c.Expr)
 			details = "CHECK (" + check + ")"
@@ -88,7 +88,7 @@ func (s *Source) keyColumns(t *catalog.Table, x *catalog.Index) string {
 		c := t.Column(k.Column)
 		part := tree.Quote(c.Name)
 		if indexed(c) {
-			part = "(" + c.Computed + ")"
+			part = "(" + s.shown(c.Computed) + ")"
 		}
 		parts = append(parts, part+s.keyOptions(t, x, k))
 	}
@@ -147,7 +147,7 @@ func (s *Source) indexDefinition(t *catalog.Table, x *catalog.Index) string {
 		text += "ONLY "
 	}
 	if !s.postgres() {
-		return text + tree.String(s.Catalog.FullName(t)) + " USING " + x.AccessMethod() + " (" + s.keyColumns(t, x) + ")" + indexTail(t, x)
+		return text + tree.String(s.Catalog.FullName(t)) + " USING " + x.AccessMethod() + " (" + s.keyColumns(t, x) + ")" + s.indexTail(t, x)
 	}
 	text += s.qualifiedName(t) + " USING " + x.AccessMethod() + " " + s.postgresKey(t, x) + nullsClause(x)
 	if x.Predicate != "" {
@@ -157,13 +157,13 @@ func (s *Source) indexDefinition(t *catalog.Table, x *catalog.Index) string {
 }
 
 // indexTail is what follows the columns of an index.
-func indexTail(t *catalog.Table, x *catalog.Index) string {
+func (s *Source) indexTail(t *catalog.Table, x *catalog.Index) string {
 	text := shardClause(x)
 	if len(x.Storing) > 0 {
 		text += " STORING (" + columnNames(t, x.Storing) + ")"
 	}
 	if text += nullsClause(x); x.Predicate != "" {
-		text += " WHERE " + x.Predicate
+		text += " WHERE " + s.shown(x.Predicate)
 	}
 	return text
 }
@@ -235,7 +235,7 @@ func (s *Source) createTable(t *catalog.Table) string {
 		}
 		if d := x.Deferrable; d != nil {
 			kind := map[bool]string{true: " PRIMARY KEY (", false: " UNIQUE ("}[d.Primary]
-			lines = append(lines, "CONSTRAINT "+tree.Quote(x.Name)+kind+s.keyColumns(t, x)+")"+indexTail(t, x)+deferrability(true, d.Deferred))
+			lines = append(lines, "CONSTRAINT "+tree.Quote(x.Name)+kind+s.keyColumns(t, x)+")"+s.indexTail(t, x)+deferrability(true, d.Deferred))
 			continue
 		}
 		unique := ""
@@ -245,7 +245,7 @@ func (s *Source) createTable(t *catalog.Table) string {
 			unique = "INVERTED "
 		}
 		if i > 0 && x.Method == "" {
-			lines = append(lines, unique+"INDEX "+tree.Quote(x.Name)+" ("+s.keyColumns(t, x)+")"+indexTail(t, x))
+			lines = append(lines, unique+"INDEX "+tree.Quote(x.Name)+" ("+s.keyColumns(t, x)+")"+s.indexTail(t, x))
 		}
 	}
 	for _, f := range families(t) {
@@ -253,7 +253,7 @@ func (s *Source) createTable(t *catalog.Table) string {
 	}
 	for i := range t.Checks {
 		if c := &t.Checks[i]; c.State == catalog.Public || !c.Valid {
-			line := "CONSTRAINT " + tree.Quote(c.Name) + " CHECK (" + c.Expr + ")"
+			line := "CONSTRAINT " + tree.Quote(c.Name) + " CHECK (" + s.shown(c.Expr) + ")"
 			if c.NoInherit {
 				line += " NO INHERIT"
 			}
@@ -261,7 +261,7 @@ func (s *Source) createTable(t *catalog.Table) string {
 		}
 	}
 	for i := range t.Uniques {
-		lines = append(lines, "CONSTRAINT "+tree.Quote(t.Uniques[i].Name)+" "+withoutIndex(t, &t.Uniques[i]))
+		lines = append(lines, "CONSTRAINT "+tree.Quote(t.Uniques[i].Name)+" "+s.withoutIndex(t, &t.Uniques[i]))
 	}
 	temporary := ""
 	if t.Temporary {
@@ -276,10 +276,10 @@ func implicitColumn(t *catalog.Table, c *catalog.Column) bool {
 }
 
 // withoutIndex returns the definition of a unique constraint that no index enforces, including its predicate.
-func withoutIndex(t *catalog.Table, u *catalog.Unique) string {
+func (s *Source) withoutIndex(t *catalog.Table, u *catalog.Unique) string {
 	text := "UNIQUE WITHOUT INDEX (" + columnNames(t, u.Columns) + ")"
 	if u.Predicate != "" {
-		text += " WHERE " + u.Predicate
+		text += " WHERE " + s.shown(u.Predicate)
 	}
 	return text
 }
@@ -342,19 +342,19 @@ func (s *Source) columnDefinition(c *catalog.Column) string {
 		text += " NULL"
 	}
 	if c.Default != "" && c.Identity == "" {
-		text += " DEFAULT " + sequenceDefault.ReplaceAllString(c.Default, "nextval('$1')")
+		text += " DEFAULT " + sequenceDefault.ReplaceAllString(s.shown(c.Default), "nextval('$1')")
 	}
 	if c.OnUpdate != "" {
-		text += " ON UPDATE " + c.OnUpdate
+		text += " ON UPDATE " + s.shown(c.OnUpdate)
 	}
 	if c.Identity != "" {
 		text += " GENERATED " + c.Identity + " AS IDENTITY"
 	}
 	switch {
 	case c.Computed != "" && c.Virtual:
-		text += " AS (" + c.Computed + ") VIRTUAL"
+		text += " AS (" + s.shown(c.Computed) + ") VIRTUAL"
 	case c.Computed != "":
-		text += " AS (" + c.Computed + ") STORED"
+		text += " AS (" + s.shown(c.Computed) + ") STORED"
 	}
 	return text
 }

@@ -28,7 +28,7 @@ type deparser struct {
 // stored returns a stored expression whose result is converted to a type, which may be nil. Only the
 // PostgreSQL dialect rewrites it.
 func (d *deparser) stored(text string, result *types.Type) string {
-	if !d.source.postgres() || text == "" {
+	if text = d.source.shown(text); !d.source.postgres() || text == "" {
 		return text
 	}
 	x, err := parser.ParseExpr(text)
@@ -71,7 +71,7 @@ func (d *deparser) expr(x tree.Expr) deparsed {
 		if len(x.Parts) == 1 && (x.Parts[0] == "old" || x.Parts[0] == "new") {
 			return deparsed{text: x.Parts[0] + ".*"}
 		}
-	case *tree.Star:
+	case *tree.Star, *tree.InDialect:
 		return deparsed{text: tree.String(x)}
 	case *tree.Cast:
 		if t := d.typ(x.Type); t != nil {

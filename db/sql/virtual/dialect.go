@@ -81,7 +81,7 @@ func (s *Source) keyElement(t *catalog.Table, c *catalog.Column) string {
 	if !indexed(c) {
 		return tree.Quote(c.Name)
 	}
-	x, err := parser.ParseExpr(c.Computed)
+	x, err := parser.ParseExpr(s.shown(c.Computed))
 	if err != nil {
 		return "(" + c.Computed + ")"
 	}
@@ -194,3 +194,12 @@ func (d *definition) postgresTable() *catalog.Table {
 
 // ForPostgres returns a virtual table as the PostgreSQL dialect has it.
 func (Tables) ForPostgres(t *catalog.Table) *catalog.Table { return byID[t.ID].postgres }
+
+// shown returns a stored expression without its mark, if that names the session's dialect. Another mark
+// stays, so that a dump restores the same meaning.
+func (s *Source) shown(text string) string {
+	if inner, d, _ := tree.CutDialect(text); d == tree.DefaultDialect(s.postgres()) {
+		return inner
+	}
+	return text
+}

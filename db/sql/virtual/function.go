@@ -196,7 +196,7 @@ func indexDefinition(s *Source, a []types.Datum) (types.Datum, error) {
 				return types.String(s.keyElement(t, c)), nil
 			}
 			if indexed(c) {
-				return types.String(c.Computed), nil
+				return types.String(s.shown(c.Computed)), nil
 			}
 			return types.String(tree.Quote(c.Name)), nil
 		}

@@ -248,7 +248,7 @@ func columns(w *writer) {
 		for i, c := range w.columnsOf(t.Table) {
 			row := []any{"table_catalog", w.Database, "table_schema", t.schema, "table_name", t.Name, "column_name", c.Name, "ordinal_position", i + 1, "column_default", some(w.defaultOf(t.Table, c)),
 				"is_nullable", yes(!c.NotNull), "data_type", dataType(c.Type), "udt_catalog", w.Database, "udt_schema", w.typeSchema(c.Type), "udt_name", c.Type.Internal(), "is_updatable", yes(c.Computed == "" && t.Kind == catalog.TableKind || slices.Contains(w.updatableColumns(t.Table), c.Name)),
-				"is_hidden", yes(c.Hidden), "crdb_sql_type", w.typeSQL(c.Type), "generation_expression", c.Computed, "is_identity", yes(c.Identity != ""), "identity_generation", some(c.Identity)}
+				"is_hidden", yes(c.Hidden), "crdb_sql_type", w.typeSQL(c.Type), "generation_expression", w.shown(c.Computed), "is_identity", yes(c.Identity != ""), "identity_generation", some(c.Identity)}
 			if row = append(row, "column_comment", some(c.Comment), "collation_name", some(collationName(c.Type))); c.Computed != "" {
 				row = append(row, "is_generated", "ALWAYS")
 			}

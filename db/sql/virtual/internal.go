@@ -26,7 +26,7 @@ var internalTables = []*definition{
 	{schema: internal, name: "table_columns", columns: "descriptor_id int8, descriptor_name text!, column_id int8!, column_name text!, column_type text!, nullable bool!, default_expr text, hidden bool!", rows: func(w *writer) {
 		w.each(func(_ string, t relation) {
 			for _, c := range shown(t.Table) {
-				w.add("descriptor_id", t.ID, "descriptor_name", t.Name, "column_id", c.ID, "column_name", c.Name, "column_type", w.typeSQL(c.Type), "nullable", !c.NotNull, "default_expr", some(c.Default), "hidden", c.Hidden)
+				w.add("descriptor_id", t.ID, "descriptor_name", t.Name, "column_id", c.ID, "column_name", c.Name, "column_type", w.typeSQL(c.Type), "nullable", !c.NotNull, "default_expr", some(w.shown(c.Default)), "hidden", c.Hidden)
 			}
 		})
 	}},
@@ -223,7 +223,7 @@ func showColumns(w *writer) {
 			}
 		}
 		for _, c := range shown(t) {
-			w.add("table_id", t.ID, "column_name", c.Name, "data_type", w.typeSQL(c.Type), "is_nullable", !c.NotNull, "column_default", some(c.Default), "generation_expression", c.Computed, "indices", indices[c.Name],
+			w.add("table_id", t.ID, "column_name", c.Name, "data_type", w.typeSQL(c.Type), "is_nullable", !c.NotNull, "column_default", some(w.shown(c.Default)), "generation_expression", w.shown(c.Computed), "indices", indices[c.Name],
 				"is_hidden", c.Hidden, "comment", some(c.Comment))
 		}
 	}

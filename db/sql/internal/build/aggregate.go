@@ -103,7 +103,7 @@ func (b *Builder) resolveAggregate(e *tree.Func, name string, args []scalar.Expr
 		return f, f.Params, f.Returns(nil), nil
 	}
 	f, params, result, err := builtins.ResolveSessionAggregate(b.cfg.Settings, name, typesOf(args))
-	if err == nil && b.findsRows && result.IsRecord() { // min and max of ctid
+	if f = b.pinnedAggregate(f); err == nil && b.findsRows && result.IsRecord() { // min and max of ctid
 		own := *f
 		own.Params, own.Partial, own.Final, own.Returns = typesOf(args), nil, "", func([]*types.Type) *types.Type { return args[0].Type() }
 		return &own, own.Params, args[0].Type(), nil

@@ -63,13 +63,18 @@ func (b *Builder) boundEnum(n *tree.TypeName) *catalog.UserType {
 	return nil
 }
 
-// shadowsBuiltin reports whether a call in an expression of a table fits a built-in function, and
-// the routine that fits better belongs to a role that may not alter the table.
+// shadowsBuiltin reports whether a call without a schema, in an expression of a table, means a built-in
+// function although a routine fits better. Site.Bind gives the call of a routine its schema. Older texts
+// lack that, so a routine still counts if it was beside the table when that was created, and its owner
+// may alter the table.
 func (b *Builder) shadowsBuiltin(p *place, name []string, site *callSite, c *candidate) bool {
 	cat, ok := b.cat.(catalog.SecurityReader)
-	if !ok || !p.stored || c == nil || len(name) > 1 || b.lastTable == nil {
+	if !ok || !p.stored || c == nil || len(name) > 1 || b.lastTable == nil || b.binder != nil && b.binder.isNew {
 		return false
 	}
-	_, _, _, err := builtins.ResolveFunction(name[0], typesOf(site.args))
-	return err == nil && cat.ForRole(c.desc.Owner).Check(b.lastTable, catalog.Create) != nil
+	if _, _, _, err := builtins.ResolveFunction(name[0], typesOf(site.args)); err != nil {
+		return false
+	}
+	t := b.lastTable
+	return c.desc.ID > t.ID || c.desc.Schema != t.Schema || cat.ForRole(c.desc.Owner).Check(t, catalog.Create) != nil
 }

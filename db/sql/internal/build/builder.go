@@ -124,6 +124,10 @@ type Builder struct {
 	locks   *plan.LockRows // collects the locks of the SELECT that is being built; nil if it takes none
 	inlined *tree.Select   // see lockedItem
 
+	session *Config     // cfg outside of stored texts; nil while none has changed the dialect
+	pin     *scalar.Pin // not nil while a text of another dialect is built; see enterDialect
+	binder  *binder     // not nil while a text is bound
+
 	policyDepth int          // of the conditions of policies that are being built
 	ofPolicies  []catalog.ID // see Root.OfPolicies
 

@@ -353,7 +353,7 @@ func (b *Builder) setFunc(p *place, e *tree.Func, name string) (*plan.SetFunc, [
 		}
 		return nil, nil
 	}
-	s := &plan.SetFunc{Func: f}
+	s := &plan.SetFunc{Func: b.pinnedSetFunc(f)}
 	for i := range args {
 		s.Args = append(s.Args, b.f.Expr(b.implicit(args[i], params[i], e.Position())))
 	}

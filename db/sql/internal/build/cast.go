@@ -32,6 +32,9 @@ func (b *Builder) convert(p *place, e *tree.Cast, t *types.Type) scalar.Expr {
 	if a, ok := e.X.(*tree.ArrayLit); ok && t.Family == types.ArrayFamily && !t.HasDomain() && !b.cockroach() && mixesLiterals(a) {
 		return b.convertItems(p, a, t)
 	}
+	if t.OID == types.OIDRegClass && b.internal { // a job runs a stored text in another database
+		b.addDatabase(e, b.lastTable)
+	}
 	if s, ok := e.X.(*tree.StrLit); ok && t.OID == types.OIDRegClass && !b.cockroach() && !p.stored {
 		b.checkRelationLiteral(s)
 	}

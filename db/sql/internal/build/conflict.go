@@ -126,7 +126,7 @@ func (m *mutator) computed(x tree.Expr) (found catalog.ColumnID) {
 	for i := range m.t.Columns {
 		c := &m.t.Columns[i]
 		isKey := func(ix catalog.Index) bool { return ix.IsUnique() && holds(&ix, c.ID) }
-		if c.Virtual && c.Computed == tree.String(x) && slices.ContainsFunc(m.t.Indexes, isKey) && (found == 0 || c.Hidden) {
+		if c.Virtual && slices.ContainsFunc(m.t.Indexes, isKey) && (found == 0 || c.Hidden) && m.computes(c, x) {
 			found = c.ID
 		}
 	}
@@ -304,4 +304,16 @@ func columnSet(cols []column) (set memo.ColSet) {
 		set.Add(c.id)
 	}
 	return set
+}
+
+// computes reports whether x is the expression of a computed column. The stored text may have more
+// schemas and casts than x, or another dialect.
+func (m *mutator) computes(c *catalog.Column, x tree.Expr) bool {
+	if tree.Unmarked(c.Computed) == tree.String(x) {
+		return true
+	}
+	b := m.b
+	_, row := m.targetConditions(&tree.BoolLit{Value: true})
+	given := b.f.Expr(b.expr(&place{s: &scope{cols: row}, clause: "ON CONFLICT"}, x))
+	return b.err == nil && scalar.Equal(given, b.stored(inComputed, c.Computed, row, c.Type))
 }

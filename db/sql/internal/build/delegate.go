@@ -314,14 +314,16 @@ func (b *Builder) route(t *catalog.Table, row []column) scalar.Expr {
 		return oidOf(t)
 	}
 	var key []scalar.Expr
+	var names []string
 	for _, text := range t.PartitionKey.Exprs {
+		names = append(names, tree.Unmarked(text))
 		key = append(key, b.stored(inComputed, "("+text+")::text", row, types.StringType))
 	}
 	choice := &scalar.Case{Typ: types.OIDType, Else: raise(types.OIDType, key, func(key []types.Datum) error {
 		err := sqlstate.New(sqlstate.CheckViolation, "no partition of relation %q found for row", t.Name)
 		err.Table = t.Name
-		return err.WithDetail("Partition key of the failing row contains (%s) = (%s).", strings.Join(t.PartitionKey.Exprs, ", "), show(key)).
-			Showing(sqlstate.Row{Table: uint64(t.ID), Columns: t.PartitionKey.Exprs})
+		return err.WithDetail("Partition key of the failing row contains (%s) = (%s).", strings.Join(names, ", "), show(key)).
+			Showing(sqlstate.Row{Table: uint64(t.ID), Columns: names})
 	})}
 	for _, child := range b.hierarchy().Tables(t.Children) {
 		if child.Bound.Default {

@@ -128,7 +128,7 @@ func (b *Builder) checkDomains(x scalar.Expr, t *types.Type) scalar.Expr {
 		if v == nil {
 			return x
 		}
-		i = b.rememberOverload(id, &scalar.Overload{Name: "check_domain", Params: []*types.Type{t}, NullArgs: true, Volatility: v.volatility,
+		i = b.rememberOverload(id, &scalar.Overload{Name: "check_domain", Params: []*types.Type{t}, NullArgs: true, Volatility: v.volatility, UserDefined: true,
 			Returns: func([]*types.Type) *types.Type { return t },
 			Eval:    func(c *scalar.Context, a []types.Datum) (types.Datum, error) { return a[0], v.validate(c, a[0], nil) }})
 	}

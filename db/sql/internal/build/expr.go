@@ -114,6 +114,9 @@ func (b *Builder) dispatch(p *place, e tree.Expr) scalar.Expr {
 		return b.caseOf(p, e)
 	case *tree.Cast:
 		return b.cast(p, e)
+	case *tree.InDialect:
+		defer b.enterDialect(e.Dialect, true)()
+		return b.pinned(b.expr(p, e.X))
 	case *tree.Annotate:
 		return b.annotate(p, e)
 	case *tree.Collate:

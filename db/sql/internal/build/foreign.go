@@ -30,6 +30,7 @@ func (m *mutator) constraints() {
 		m.exclusions()
 		m.deferrableUniques()
 		m.acrossRegions()
+		m.unreliableUniques()
 	}
 	if m.spec.Op == plan.InsertOp || m.b.replica() {
 		return
@@ -119,6 +120,7 @@ func (b *Builder) tableFor(t *catalog.Table, ids []catalog.ColumnID) (memo.Rel, 
 // scanFor is tableFor that also returns all columns of the scan. With one virtual column it includes
 // all, because it then builds the expressions of all indexes, which may use any of them.
 func (b *Builder) scanFor(t *catalog.Table, ids []catalog.ColumnID) (memo.Rel, []scalar.Col, []column) {
+	t = b.readable(t)
 	s := &memo.Scan{Table: t, Name: t.Name}
 	q := &query{}
 	out := make([]scalar.Col, len(ids))

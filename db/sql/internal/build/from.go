@@ -206,6 +206,7 @@ func (b *Builder) storedRef(t *catalog.Table, e *tree.TableRef, clauses []*tree.
 
 // scan makes an expression that reads all public columns of a table.
 func (b *Builder) scan(t *catalog.Table) (*memo.Scan, *query) {
+	t = b.readable(t)
 	s := &memo.Scan{Table: t, Name: t.Name}
 	q := &query{}
 	full := b.cat.FullName(t)
@@ -269,6 +270,12 @@ func (b *Builder) stored(where string, text string, cols []column, want *types.T
 		b.failf(0, sqlstate.Internal, "the stored expression %q cannot be read: %v", text, err)
 		return memo.Null(want)
 	}
+	if marked, ok := e.(*tree.InDialect); ok { // the dialect also applies to the conversion to want
+		defer b.enterDialect(marked.Dialect, true)()
+		e = marked.X
+	}
+	b.addDatabase(e, b.lastTable)
+	defer b.binder.pause()()
 	had, outer, wasStored := b.err, b.ownEnums, b.inStored
 	b.ownEnums, b.inStored = nil, true
 	b.noteEnums(want)
@@ -319,6 +326,11 @@ func (b *Builder) hints(s *memo.Scan, t *catalog.Table, e *tree.TableRef) {
 		}
 		s.Index = ix.ID
 	}
+	defer func() {
+		if s.Index != 0 && s.Table.Index(s.Index).State != t.Index(s.Index).State { // see readable
+			s.Index = 0
+		}
+	}()
 	name := e.Index
 	for _, h := range e.Hints {
 		k, v, _ := strings.Cut(h, "=")

@@ -7,7 +7,6 @@ import (
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/internal/memo"
-	"simulacrum/db/sql/internal/norm"
 	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/sqlstate"
@@ -252,11 +251,7 @@ func (b *Builder) keyStores(t *catalog.Table) []*catalog.Table {
 }
 
 // IsImmutable reports whether a valid expression over the columns of t depends on nothing else.
-func IsImmutable(cat catalog.Reader, t *catalog.Table, text string) bool {
-	settings := *scalar.DefaultSettings()
-	settings.Postgres = true
-	b := New(norm.New(memo.New(nil), norm.Config{}), cat, &Config{Settings: &settings})
-	b.noteTable(t, tree.TableName{})
-	_, q := b.scan(t)
-	return scalar.VolatilityOf(b.stored(inCheck, "("+text+") IS NULL", q.cols, types.BoolType)) == scalar.Immutable && b.err == nil
+func IsImmutable(cat catalog.Reader, t *catalog.Table, x tree.Expr) bool {
+	r := Site{Catalog: cat, Table: t}.inspect(x, tree.DefaultDialect(true))
+	return r.immutable && !r.failed && !slices.ContainsFunc(r.routines, func(o *scalar.Overload) bool { return o.Volatility != scalar.Immutable })
 }

@@ -74,7 +74,7 @@ func (b *Builder) text(e *tree.StrLit) scalar.Expr {
 	if !b.cockroach() && strings.IndexByte(e.Value, 0) >= 0 {
 		b.failf(e.Position(), sqlstate.CharacterNotInRepertoire, `invalid byte sequence for encoding "UTF8": 0x00`)
 	}
-	return &scalar.Const{Value: types.String(e.Value), Typ: types.UnknownType}
+	return &scalar.Const{Value: types.String(e.Value), Typ: types.UnknownType, Literal: b.binder.number(e)}
 }
 
 func (b *Builder) number(e *tree.NumLit) scalar.Expr {

@@ -144,7 +144,7 @@ func (m *mutator) readStored(lock bool) (stored memo.Rel, virtual []memo.Item) {
 		return m.readTree(lock), nil
 	}
 	b := m.b
-	s := &memo.Scan{Table: m.t, Name: m.alias}
+	s := &memo.Scan{Table: b.readable(m.t), Name: m.alias}
 	s.Lock = lock && !m.spec.RowLocks
 	q := &query{}
 	var full tree.TableName
@@ -166,15 +166,15 @@ func (m *mutator) readStored(lock bool) (stored memo.Rel, virtual []memo.Item) {
 			s.Fetch = append(s.Fetch, plan.Fetch{Col: id, Column: c.ID})
 		}
 	}
-	for i := range m.t.Indexes {
-		if ix := &m.t.Indexes[i]; ix.Predicate != "" && ix.State == catalog.Public {
+	for i := range s.Table.Indexes {
+		if ix := &s.Table.Indexes[i]; ix.Predicate != "" && ix.State == catalog.Public {
 			if s.Partial == nil {
 				s.Partial = map[catalog.IndexID]memo.Conds{}
 			}
 			s.Partial[ix.ID] = b.f.Conds(b.stored(inPredicate, ix.Predicate, q.cols, types.BoolType))
 		}
 	}
-	s.Computed = b.indexedExpressions(m.t, q.cols)
+	s.Computed = b.indexedExpressions(s.Table, q.cols)
 	m.old = q.cols
 	m.prepareLock()
 	return b.f.Add(s), b.virtualItems(m.t, q)

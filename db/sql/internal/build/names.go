@@ -57,6 +57,8 @@ func naming(e tree.Expr) (string, int) {
 		return naming(&tree.Cast{X: e.X, Type: e.Type})
 	case *tree.Collate:
 		return naming(e.X)
+	case *tree.InDialect:
+		return naming(e.X)
 	case *tree.Case:
 		if e.Else != nil {
 			if n, strength := naming(e.Else); strength > 1 {

@@ -3,6 +3,7 @@ package build
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"simulacrum/db/sql/builtins"
@@ -165,6 +166,7 @@ func (b *Builder) resolveRoutine(p *place, e *tree.Func, procedure bool) (call *
 		return nil, true
 	}
 	b.use(&c.desc.Header)
+	b.binder.noteCall(e, c, typesOf(site.args))
 	return b.bindArguments(site, c, pos), true
 }
 
@@ -302,7 +304,7 @@ func (b *Builder) routineOverload(r *plan.Routine) *scalar.Overload {
 			return o
 		}
 	}
-	o := &scalar.Overload{Name: b.overloadName(r.Desc), Params: r.Params, Volatility: r.Desc.Volatility, NullArgs: !r.Desc.Strict,
+	o := &scalar.Overload{Name: b.overloadName(r.Desc), Params: r.Params, Volatility: r.Desc.Volatility, NullArgs: !r.Desc.Strict, UserDefined: true,
 		SharesState: r.Desc.Volatility == scalar.Volatile, SeesWrites: r.Desc.Volatility == scalar.Volatile,
 		Returns: func([]*types.Type) *types.Type { return r.Result },
 		Eval: func(c *scalar.Context, args []types.Datum) (types.Datum, error) {
@@ -322,6 +324,14 @@ func callRoutine(c *scalar.Context, r *plan.Routine, args []types.Datum) ([]type
 	case err != nil:
 		return nil, err
 	case !r.Desc.Strict || !slices.Contains(args, nil):
+		if c.Settings != nil && c.Settings.Pinned {
+			pinned := *r
+			pinned.Config = []catalog.Field{
+				{Name: "dialect", Value: tree.DefaultDialect(c.Settings.Postgres).Name()},
+				{Name: "integer_division", Value: strconv.FormatBool(c.Settings.IntegerDivision)},
+			}
+			r = &pinned
+		}
 		return runner.CallRoutine(r, slices.Clone(args))
 	case r.Desc.Set:
 		return nil, nil

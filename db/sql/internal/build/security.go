@@ -24,11 +24,15 @@ func (b *Builder) reader() catalog.Reader {
 }
 
 // enterStored prepares the builder for the query of a view or policy, which sees none of the
-// statement's names and runs as role. The role "" is the current user.
+// statement's names, has its own dialect, and runs as role. The role "" is the current user.
 func (b *Builder) enterStored(v *catalog.View, role string) (leave func()) {
 	ctes, outer := b.ctes, b.role
 	b.ctes, b.role, b.views = nil, role, append(b.views, v)
-	return func() { b.ctes, b.role, b.views = ctes, outer, b.views[:len(b.views)-1] }
+	leaveDialect := b.enterDialect(tree.DefaultDialect(v.Postgres), false)
+	return func() {
+		leaveDialect()
+		b.ctes, b.role, b.views = ctes, outer, b.views[:len(b.views)-1]
+	}
 }
 
 // roleOf returns the role as which a view uses its tables, for enterStored.
@@ -167,7 +171,7 @@ func (s *rowSecurity) condition(v *catalog.View, row []column) scalar.Expr {
 		b.failf(0, sqlstate.Internal, "the policy %q cannot be read", v.Query)
 		return memo.False()
 	}
-	return b.boolean(&place{s: b.scopeOf(s.t, ref, row), clause: "policy expressions"}, core.Where, "POLICY")
+	return b.pinned(b.boolean(&place{s: b.scopeOf(s.t, ref, row), clause: "policy expressions"}, core.Where, "POLICY"))
 }
 
 // filter removes the rows of rel that the commands may not use, behind a barrier. lock rechecks

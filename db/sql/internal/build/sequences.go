@@ -17,7 +17,7 @@ type SequenceLiteral struct {
 }
 
 // SequenceLiterals returns the names of sequences in an expression.
-func SequenceLiterals(x tree.Expr) (literals []SequenceLiteral) {
+func SequenceLiterals(x tree.Node) (literals []SequenceLiteral) {
 	tree.Walk(x, func(n tree.Node) {
 		f, ok := n.(*tree.Func)
 		if !ok || len(f.Args) == 0 || !slices.Contains([]string{"nextval", "currval", "setval"}, f.Name[len(f.Name)-1]) {
@@ -87,4 +87,40 @@ func RecordedSequence(cat catalog.Reader, c *catalog.Column, literal string) *ca
 		return nil
 	}
 	return found[0]
+}
+
+// RelationLiterals returns the literals that name a sequence for nextval and the like, or are cast to regclass.
+func RelationLiterals(root tree.Node) (literals []*tree.StrLit) {
+	for _, l := range SequenceLiterals(root) {
+		if !l.Late {
+			literals = append(literals, l.StrLit)
+		}
+	}
+	tree.Walk(root, func(n tree.Node) {
+		if c, ok := n.(*tree.Cast); ok && c.Type.Dims == 0 && slices.Contains(c.Type.Name, "regclass") {
+			if s, ok := c.X.(*tree.StrLit); ok && !slices.Contains(literals, s) {
+				literals = append(literals, s)
+			}
+		}
+	})
+	return literals
+}
+
+// addDatabase makes the relation literals in a stored text of t refer to t's database, if the session has another.
+func (b *Builder) addDatabase(root tree.Node, t *catalog.Table) {
+	if t == nil || b.cfg.Settings == nil {
+		return
+	}
+	database := b.cat.FullName(t).Catalog
+	if database == b.cfg.Settings.Database {
+		return
+	}
+	for _, literal := range RelationLiterals(root) {
+		if name, err := parser.ParseTableName(literal.Value); err == nil && name.Schema != "" && name.Catalog == "" {
+			name.Catalog = database
+			if _, err := b.cat.Table(*name); err == nil { // otherwise the first part may be a database
+				literal.Value = tree.String(name)
+			}
+		}
+	}
 }

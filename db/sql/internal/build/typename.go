@@ -180,6 +180,7 @@ func withMods(t *types.Type, n *tree.TypeName) (*types.Type, error) {
 // typeName resolves the name of a type. The text of a descriptor refers to its own database, and
 // to its own schema if the session cannot find the type.
 func (b *Builder) typeName(n *tree.TypeName) *types.Type {
+	n = b.typeInDialect(n)
 	for _, enum := range b.ownEnums {
 		if len(n.Name) == 1 && n.Name[0] == enum.Name && types.Named(enum.Name) == nil {
 			n = &tree.TypeName{Pos: n.Pos, Name: TypeReference(enum.WithoutDomain()).Name, Dims: n.Dims}

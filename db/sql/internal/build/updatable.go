@@ -307,7 +307,7 @@ func (m *mutator) show(row []column, alias string) shownRow {
 		s := b.scopeOf(l.below, l.ref, r.cols)
 		l.access.guard(&query{cols: s.cols})
 		if r.cols, r.filters[i] = nil, memo.True(); l.core.Where != nil {
-			r.filters[i] = r.inline(b, b.boolean(&place{s: s, clause: "WHERE"}, l.core.Where, "WHERE"))
+			r.filters[i] = r.inline(b, b.pinned(b.boolean(&place{s: s, clause: "WHERE"}, l.core.Where, "WHERE")))
 		}
 		for j, item := range b.results(b.newCore(s, memo.ColSet{}, nil), l.core.Items) {
 			c := column{id: memo.AsVar(item.x), name: l.view.Columns[j].Name, table: alias}

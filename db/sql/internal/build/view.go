@@ -29,6 +29,7 @@ func (b *Builder) view(t *catalog.Table, e *tree.TableRef, clauses []*tree.Locki
 		b.failf(e.Position(), sqlstate.Internal, "view %q is no query", t.Name)
 		return b.nothing()
 	}
+	b.addDatabase(s, t)
 	leave := b.enterStored(t.View, roleOf(t))
 	q := b.lockedItem(s, clauses, nil)
 	leave()

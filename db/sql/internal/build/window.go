@@ -83,7 +83,7 @@ func (b *Builder) windowFunc(in *place, e *tree.Func, name string) (plan.WindowF
 		f.Func, params, t, err = builtins.ResolveWindow(name, typesOf(args))
 	} else {
 		f.Agg, params, t, err = builtins.ResolveSessionAggregate(b.cfg.Settings, name, typesOf(args))
-		if err != nil && len(builtins.Functions(name)) > 0 {
+		if f.Agg = b.pinnedAggregate(f.Agg); err != nil && len(builtins.Functions(name)) > 0 {
 			err = sqlstate.New(sqlstate.WrongObjectType, "OVER specified, but %s is not a window function nor an aggregate function", name)
 		}
 	}

@@ -41,8 +41,10 @@ const maxDepth = 5000
 
 // Factory builds expressions in normal form.
 type Factory struct {
-	M   *memo.Memo
-	cfg Config
+	M *memo.Memo
+	// Visit, if not nil, sees each operation of Expr before the rules do, and may replace it.
+	Visit func(scalar.Expr) scalar.Expr
+	cfg   Config
 	ruleSet
 	used   map[string]int
 	stack  []string
@@ -136,7 +138,10 @@ func (f *Factory) Expr(e scalar.Expr) scalar.Expr {
 	case *scalar.Const, *scalar.Var, *scalar.Placeholder:
 		return e
 	}
-	return f.top(memo.Map(e, f.Expr))
+	if e = memo.Map(e, f.Expr); f.Visit != nil {
+		e = f.Visit(e)
+	}
+	return f.top(e)
 }
 
 // Canonical returns a factory for the same memo that has all rules in their usual order. Use it to
@@ -145,7 +150,9 @@ func (f *Factory) Canonical() *Factory {
 	if len(f.cfg.Off) == 0 && f.cfg.Shuffle == nil {
 		return f
 	}
-	return New(f.M, Config{Eval: f.cfg.Eval})
+	canonical := New(f.M, Config{Eval: f.cfg.Eval})
+	canonical.Visit = f.Visit
+	return canonical
 }
 
 // Top returns the normal form of an expression whose arguments are in normal form.

@@ -1,6 +1,7 @@
 package norm
 
 import (
+	"cmp"
 	"slices"
 
 	"simulacrum/db/sql/internal/memo"
@@ -73,7 +74,7 @@ func foldConstants(f *Factory, e scalar.Expr) scalar.Expr {
 	}
 	switch x := e.(type) {
 	case *scalar.Call, *scalar.Cast, *scalar.Quantified:
-		if scalar.VolatilityOf(x) != scalar.Immutable {
+		if scalar.VolatilityOf(x) != scalar.Immutable && !isFixedTime(x) {
 			return nil
 		}
 	case *scalar.Subquery, *scalar.Case, *scalar.Coalesce:
@@ -93,6 +94,20 @@ func foldConstants(f *Factory, e scalar.Expr) scalar.Expr {
 		return nil
 	}
 	return &scalar.Const{Value: d, Typ: e.Type()}
+}
+
+// isFixedTime reports whether e converts a literal that names a date or time without a word such as
+// "now" or "today". Only settings then decide its value, and their change makes a new plan.
+func isFixedTime(e scalar.Expr) bool {
+	literal := scalar.TimeLiteral(e)
+	if literal == nil {
+		return false
+	}
+	text, to := string(literal.Value.(types.String)), e.Type()
+	const halfYear = 183 * 24 * 3600e6 // summer time changes the offset of a time without a date
+	early, earlyErr := types.ParseText(text, to, &types.Format{})
+	late, lateErr := types.ParseText(text, to, &types.Format{Now: halfYear})
+	return earlyErr == nil && lateErr == nil && types.Compare(early, late) == 0 && cmp.Or(to.Elem, to).Family != types.TimeTZFamily
 }
 
 // simplifyAnd flattens nested ANDs, removes TRUE and repeated operands, and reduces an AND with

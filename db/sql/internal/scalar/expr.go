@@ -25,6 +25,8 @@ type (
 	Const struct {
 		Value types.Datum
 		Typ   *types.Type
+		// Literal is positive for a quoted literal that its context has yet to convert.
+		Literal int
 	}
 	// Var is a column: of the input, or of an outer query.
 	Var struct {

@@ -31,6 +31,10 @@ type Overload struct {
 	Locks bool
 	// Extension must be installed for a statement to call the function; "" if none.
 	Extension string
+	// UserDefined is set if the function runs a routine or the checks of a domain.
+	UserDefined bool
+	// Pinned is set for a result of Pin.Call.
+	Pinned bool
 	// Instance identifies an overload that is rebuilt for each call, and is "" for others.
 	Instance string
 	// Eval computes the result. Arguments are not NULL unless NullArgs is set.
@@ -99,6 +103,8 @@ type Settings struct {
 	SearchPath      []string
 	Region          string // where the gateway is; "" if it does not say
 	Replica         bool   // session_replication_role is replica: foreign keys and ordinary triggers are off
+	// Pinned is set if these are the settings of a stored expression, and not those of the session.
+	Pinned bool
 }
 
 // DefaultSettings returns the settings of a new session.

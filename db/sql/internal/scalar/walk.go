@@ -1,10 +1,7 @@
 package scalar
 
 import (
-	"cmp"
 	"slices"
-
-	"simulacrum/db/sql/types"
 )
 
 // Children returns the expressions directly inside e, in the order in which they are written.
@@ -190,85 +187,4 @@ func Cols(e Expr) []Col {
 	})
 	slices.Sort(out)
 	return slices.Compact(out)
-}
-
-// VolatilityOf is the greatest volatility of anything in e. Placeholders and subqueries count as Stable: they are known when the statement runs.
-func VolatilityOf(e Expr) Volatility {
-	v := Immutable
-	Walk(e, func(e Expr) bool {
-		switch e := e.(type) {
-		case *Call:
-			v = max(v, callVolatility(e))
-		case *Placeholder, *Subquery:
-			v = max(v, Stable)
-		case *Quantified:
-			if e.Overload != nil {
-				v = max(v, e.Overload.Volatility)
-			}
-		case *Cast:
-			v = max(v, castVolatility(e.X.Type(), e.Typ))
-		}
-		return true
-	})
-	return v
-}
-
-// callVolatility returns the volatility of a call, without that of its arguments.
-func callVolatility(c *Call) Volatility {
-	if !c.Overload.PrintsArgs {
-		return c.Overload.Volatility
-	}
-	v := Immutable
-	for _, a := range c.Args {
-		v = max(v, castVolatility(a.Type(), types.StringType))
-	}
-	return v
-}
-
-// castVolatility: text of times depends on the session's time zone and style, and so does a moment made of a local time.
-func castVolatility(from, to *types.Type) Volatility {
-	if from.Elem != nil && from.Elem.Family != types.OIDFamily {
-		from = from.Elem
-	}
-	if to.Elem != nil && to.Elem.Family != types.OIDFamily {
-		to = to.Elem
-	}
-	from, to = cmp.Or(from.Subtype(), from.WithCollation(nil)), cmp.Or(to.Subtype(), to.WithCollation(nil))
-	for i, field := range from.Fields {
-		target := to
-		if i < len(to.Fields) {
-			target = to.Fields[i]
-		}
-		if target.Family != types.TupleFamily && castVolatility(field, target) == Stable {
-			return Stable
-		}
-	}
-	zoned := func(t *types.Type) bool {
-		return t.Family == types.TimestampTZFamily || t.Family == types.TimeTZFamily || t.Family == types.OIDFamily
-	}
-	dated := func(t *types.Type) bool {
-		return t.Family == types.TimestampFamily || t.Family == types.DateFamily || t.Family == types.IntervalFamily || t.Family == types.TimeFamily
-	}
-	text := func(t *types.Type) bool { return t.Family == types.StringFamily || t.Family == types.CITextFamily }
-	if text(from) && slices.ContainsFunc(to.Fields, func(field *types.Type) bool { return castVolatility(from, field) == Stable }) {
-		return Stable
-	}
-	if to.Family == types.OIDFamily && to.OID != types.OIDOID && to.OID != from.OID { // the catalog has the name
-		return Stable
-	}
-	if from.Family != to.Family && (zoned(from) || zoned(to)) || text(from) && dated(to) || text(to) && (dated(from) || from.Family == types.BytesFamily) {
-		return Stable
-	}
-	return Immutable
-}
-
-// Calls reports that e calls a function that is at least as volatile as v.
-func Calls(e Expr, v Volatility) (found bool) {
-	Walk(e, func(e Expr) bool {
-		if c, ok := e.(*Call); ok && callVolatility(c) >= v {
-			found = true
-		}
-		return !found
-	})
-	return found
 }

@@ -42,6 +42,9 @@ func Add(e *ddl.Statement, t *catalog.Table, c *tree.AddColumn) error {
 		return err
 	}
 	col := &t.Columns[len(t.Columns)-1]
+	if err := BindComputed(e, t, col); err != nil {
+		return err
+	}
 	// As in PostgreSQL, the privilege is needed even if there is no row to fill.
 	value := cmp.Or(col.Computed, col.Default)
 	if value == "" && col.Type.DomainID != 0 {
@@ -258,7 +261,8 @@ func setSerialDefault(e *ddl.Statement, t *catalog.Table, c *catalog.Column, d *
 	return sequences.CreateOwned(e, t, c, nil)
 }
 
-// SetExpressions sets the column's default and the like.
+// SetExpressions sets a column's default, ON UPDATE and generation expression. The last may use later
+// columns, so it needs BindComputed once the table has them.
 func SetExpressions(e *ddl.Statement, t *catalog.Table, c *catalog.Column, d *tree.ColumnDef) error {
 	if d.Default != nil {
 		if d.Computed != nil {
@@ -267,7 +271,7 @@ func SetExpressions(e *ddl.Statement, t *catalog.Table, c *catalog.Column, d *tr
 		if err := sqltext.CheckStorable(d.Default, "DEFAULT", false); err != nil {
 			return err
 		}
-		c.Default = tree.String(d.Default)
+		c.Default = bindValue(e, t, c, d.Default, true)
 		if c.Default == "NULL" && c.Type.DomainID == 0 { // otherwise it overrides the default of the domain
 			c.Default = ""
 		}
@@ -276,7 +280,7 @@ func SetExpressions(e *ddl.Statement, t *catalog.Table, c *catalog.Column, d *tr
 		if err := sqltext.CheckStorable(d.OnUpdate, "ON UPDATE", false); err != nil {
 			return err
 		}
-		c.OnUpdate = tree.String(d.OnUpdate)
+		c.OnUpdate = bindValue(e, t, c, d.OnUpdate, false)
 	}
 	if d.Computed == nil {
 		return nil

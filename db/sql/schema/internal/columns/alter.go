@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/sql/schema/internal/constraints"
 	"simulacrum/db/sql/schema/internal/ddl"
 	"simulacrum/db/sql/schema/internal/indexes"
+	"simulacrum/db/sql/schema/internal/records"
 	"simulacrum/db/sql/schema/internal/routines"
 	"simulacrum/db/sql/schema/internal/sequences"
 	"simulacrum/db/sql/schema/internal/sqltext"
@@ -44,7 +45,7 @@ func Alter(e *ddl.Statement, t *catalog.Table, c *tree.AlterColumn) error {
 		if err := sqltext.CheckStorable(c.Value, "DEFAULT", false); err != nil {
 			return err
 		}
-		col.Default = tree.String(c.Value)
+		col.Default = bindValue(e, t, col, c.Value, true)
 		// NULL overrides the default of a domain. A view's column does not record whether it has one.
 		if col.Default == "NULL" && col.Type.DomainID == 0 && t.View == nil {
 			col.Default = ""
@@ -59,7 +60,10 @@ func Alter(e *ddl.Statement, t *catalog.Table, c *tree.AlterColumn) error {
 		col.Default = ""
 		col.Sequences = slices.Clone(col.Owns)
 	case "SET ON UPDATE":
-		col.OnUpdate = tree.String(c.Value)
+		if err := sqltext.CheckStorable(c.Value, "ON UPDATE", false); err != nil {
+			return err
+		}
+		col.OnUpdate = bindValue(e, t, col, c.Value, false)
 		return validate.OnUpdate(e, t)
 	case "DROP ON UPDATE":
 		col.OnUpdate = ""
@@ -121,13 +125,16 @@ func alterType(e *ddl.Statement, t *catalog.Table, col *catalog.Column, c *tree.
 	value := tree.Quote(col.Name)
 	if c.Using != nil {
 		value = tree.String(c.Using)
-	} else if isWider(from, typ) {
+	} else if isWider(from, typ) && (types.Equal(from, typ) || !storesResultsOf(t, col)) {
 		// No row changes, so there is nothing for a job to do.
 		if e.Job != nil {
 			return ddl.ErrWhole
 		}
-		col.Type = typ
-		return nil
+		changed := !types.Equal(from, typ)
+		if col.Type = typ; !changed { // no index is rebuilt, so the expressions must stay as they are
+			return nil
+		}
+		return rebindUsers(e, t, col)
 	}
 	if e.Job != nil {
 		if c.Using != nil && col.NotNull || typ.HasDomain() || slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return x.Deferrable != nil || x.Exclusion != nil || x.Buckets > 0 }) {
@@ -139,6 +146,9 @@ func alterType(e *ddl.Statement, t *catalog.Table, col *catalog.Column, c *tree.
 	}
 	col.Type = typ
 	col.Missing = nil
+	if err := rebindUsers(e, t, col); err != nil {
+		return err
+	}
 	if err := indexes.Rewrite(e, t, map[catalog.ColumnID]string{col.ID: value}); err != nil {
 		return err
 	}
@@ -172,16 +182,20 @@ func isWider(from, to *types.Type) bool {
 	return types.Equal(from, to)
 }
 
-// checkNewType fails if a default, computed column, check or index predicate does not fit the
-// column's new type. It runs before any row is converted, so that the statement reports the same
-// error whether or not it becomes a job.
+// checkNewType fails if some expression of the table does not fit the column's new type. It runs before
+// any row is converted, so that the statement reports the same error whether or not it becomes a job.
 func checkNewType(e *ddl.Statement, t *catalog.Table, id catalog.ColumnID, typ *types.Type) error {
-	changed := *t
-	changed.Columns = slices.Clone(t.Columns)
+	changed := (&records.Object{Table: t}).Clone().Table
+	for i := range changed.Columns {
+		changed.Columns[i].Type = t.Columns[i].Type // the clones lack the labels of enums
+	}
 	c := changed.Column(id)
 	c.Type = typ
 	c.Missing = nil
-	if err := validate.Expressions(e, &changed); err != nil {
+	if err := rebindUsers(e, changed, c); err != nil {
+		return err
+	}
+	if err := cmp.Or(validate.Expressions(e, changed), validate.OnUpdate(e, changed)); err != nil {
 		return err
 	}
 	// The check has previewed the changed copy. Later queries must read the old type again.
@@ -267,7 +281,7 @@ func alterTypeLater(e *ddl.Statement, t *catalog.Table, col catalog.Column, comp
 	col.State = catalog.WriteOnly
 	col.Job = e.Job.ID
 	t.Columns = append(t.Columns, col)
-	if validate.Expressions(e, t) != nil || e.BindRoutines(t) != nil {
+	if BindComputed(e, t, t.Column(col.ID)) != nil || validate.Expressions(e, t) != nil || e.BindRoutines(t) != nil {
 		return ddl.ErrWhole // such as a cast that depends on the session, or a volatile function
 	}
 	// Each index on the old column gets a copy on the new one. AddCopy appends to t.Indexes.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/build"
 	"simulacrum/db/sql/schema/internal/ddl"
 	"simulacrum/db/sql/schema/internal/indexes"
 	"simulacrum/db/sql/schema/internal/lookup"
@@ -86,7 +87,9 @@ func addUnique(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, rows b
 			if err := sqltext.Dequalify(e.Catalog, t, d.Predicate); err != nil {
 				return err
 			}
-			u.Predicate = tree.String(d.Predicate)
+			if u.Predicate, err = e.BindImmutable(build.Site{Table: t}, d.Predicate, "index predicate"); err != nil {
+				return err
+			}
 		}
 		if rows {
 			if err := validate.Predicate(e, t, u.Predicate); err != nil {
@@ -133,7 +136,7 @@ func addCheck(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, rows bo
 	if err := sqltext.Dequalify(e.Catalog, t, d.Check); err != nil {
 		return err
 	}
-	c := catalog.Check{ID: t.NextConstraint, Name: d.Name, Expr: tree.String(d.Check), State: catalog.Public, Valid: !d.NotValid || !rows && e.Session.Postgres, NoInherit: d.NoInherit}
+	c := catalog.Check{ID: t.NextConstraint, Name: d.Name, Expr: e.Bind(build.Site{Table: t}, d.Check), State: catalog.Public, Valid: !d.NotValid || !rows && e.Session.Postgres, NoInherit: d.NoInherit}
 	name := "check"
 	for _, n := range sqltext.ColumnNames(d.Check) {
 		if col := t.ColumnNamed(n); col != nil && !slices.Contains(c.Columns, col.ID) {

@@ -56,8 +56,18 @@ func renameSchemaInQueries(e *ddl.Statement, db string, s *catalog.Schema, to st
 	return nil
 }
 
-// followSchemaRename makes the stored names of a schema's types and routines use its new name.
+// followSchemaRename makes the stored names of a schema's types and routines, and the literals that
+// name its relations, use its new name.
 func followSchemaRename(e *ddl.Statement, s *catalog.Schema, to string) error {
+	database := e.Catalog.Descriptor(s.Database).Header().Name
+	if err := e.FollowRelationNames(nil, func(n tree.TableName) tree.TableName {
+		if n.Catalog == database && n.Schema == s.Name {
+			n.Schema = to
+		}
+		return n
+	}); err != nil {
+		return err
+	}
 	for _, u := range e.Catalog.Types(s.Database) {
 		if u.Schema != s.ID {
 			continue

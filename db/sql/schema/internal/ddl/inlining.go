@@ -7,6 +7,7 @@ import (
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/internal/build"
 	"simulacrum/db/sql/internal/scalar"
+	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/schema/internal/lookup"
 	"simulacrum/db/sql/schema/internal/sqltext"
 	"simulacrum/db/sql/tree"
@@ -31,7 +32,8 @@ func isImmutable(c *lookup.Catalog, r *catalog.Routine) bool {
 			params.Columns = append(params.Columns, catalog.Column{ID: catalog.ColumnID(len(params.Columns) + 1), Name: name, Type: p.Type, State: catalog.Public})
 		}
 	}
-	return build.IsImmutable(c, params, numberedParameter.ReplaceAllString(tree.String(x), "crdb_internal_parameter_$1"))
+	x, err := parser.ParseExpr(numberedParameter.ReplaceAllString(tree.String(x), "crdb_internal_parameter_$1"))
+	return err == nil && build.IsImmutable(c, params, x)
 }
 
 // inlinedBody returns x if the body of a plain SQL function is SELECT x or RETURN x, and otherwise nil.

@@ -6,6 +6,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/schema/internal/lookup"
 	"simulacrum/db/sql/schema/internal/records"
 	"simulacrum/db/sql/tree"
@@ -114,6 +115,8 @@ type Runner interface {
 	Prepare(sql string) error
 	// Describe tells the columns of a query, and which descriptors it uses.
 	Describe(q *tree.Select) (names []string, cols []*types.Type, uses []catalog.ID, err error)
+	// Settings returns the session variables that decide what expressions mean.
+	Settings() (eval *scalar.Settings, nullsLast bool)
 	// Notice passes a notice on to the client.
 	Notice(format string, args ...any)
 	// Within has what Run reads of a table's primary index end at a span of keys; an empty one undoes that.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/build"
 	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/schema/internal/ddl"
 	"simulacrum/db/sql/schema/internal/lookup"
@@ -63,7 +64,11 @@ func Add(e *ddl.Statement, t *catalog.Table, d *tree.IndexDef) (*catalog.Index, 
 		if err := sqltext.Dequalify(e.Catalog, t, d.Predicate); err != nil {
 			return nil, err
 		}
-		x.Predicate = tree.String(d.Predicate)
+		predicate, err := e.BindImmutable(build.Site{Table: t}, d.Predicate, "index predicate")
+		if err != nil {
+			return nil, err
+		}
+		x.Predicate = predicate
 	}
 	t.Lead(&x)
 	if len(t.Indexes) > 0 {
@@ -122,7 +127,10 @@ func elementColumn(e *ddl.Statement, t *catalog.Table, c *tree.IndexElem) (*cata
 	if err := sqltext.CheckStorable(c.X, "index expressions", true); err != nil {
 		return nil, err
 	}
-	text := tree.String(c.X)
+	text, err := e.BindImmutable(build.Site{Table: t}, c.X, "index expression")
+	if err != nil {
+		return nil, err
+	}
 	for i := range t.Columns {
 		if col := &t.Columns[i]; col.Hidden && col.Virtual && col.Computed == text && strings.HasPrefix(col.Name, expressionColumn) {
 			return col, nil

@@ -50,7 +50,7 @@ func NameCopies(cat *lookup.Catalog, t *catalog.Table) {
 			c := t.Column(k.Column)
 			elem := tree.IndexElem{Name: c.Name}
 			if c.Hidden && c.Virtual {
-				elem.X, _ = parser.ParseExpr(c.Computed) // it was printed from a tree
+				elem.X, _ = parser.ParseExpr(tree.Unmarked(c.Computed)) // it was printed from a tree
 			}
 			elems = append(elems, elem)
 		}

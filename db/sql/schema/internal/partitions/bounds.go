@@ -41,7 +41,11 @@ func partitionKey(e *ddl.Statement, t *catalog.Table, by *tree.PartitionBy) (*ca
 		if err := cmp.Or(formErr, nameErr); err != nil {
 			return nil, err
 		}
-		key.Exprs = append(key.Exprs, tree.String(x))
+		text, err := e.BindImmutable(build.Site{Table: t}, x, "partition key expression")
+		if err != nil {
+			return nil, err
+		}
+		key.Exprs = append(key.Exprs, text)
 	}
 	unsuitable := func(name string) bool {
 		c := t.ColumnNamed(name)
@@ -55,8 +59,6 @@ func partitionKey(e *ddl.Statement, t *catalog.Table, by *tree.PartitionBy) (*ca
 			return nil, tabledesc.InvalidObject("cannot use constant expression as partition key")
 		case slices.ContainsFunc(names, unsuitable):
 			return nil, tabledesc.InvalidObject("cannot use a generated column, hidden column or whole row in partition key")
-		case !build.IsImmutable(e.Catalog, t, key.Exprs[i]):
-			return nil, tabledesc.InvalidObject("functions in partition key expression must be marked IMMUTABLE")
 		case !row.Keyable(typ) || key.Strategy == catalog.ByHash && !builtins.CanHashPartition(typ):
 			return nil, sqlstate.New(sqlstate.FeatureNotSupported, "PARTITION BY %s is not supported for type %s", key.Strategy, typ).
 				WithHint("Use an integer, text, bytea, uuid, date or timestamp.")

@@ -94,7 +94,7 @@ func InheritColumns(e *ddl.Statement, t *catalog.Table, s *tree.CreateTable) (ke
 			overridden := slices.ContainsFunc(s.Columns, func(d *tree.ColumnDef) bool { return d.Name == c.Name && d.Default != nil })
 			if err := mergeColumn(have, &c); err != nil {
 				return nil, err
-			} else if c.Default != "" && c.Default != have.Default && !overridden || c.Computed != have.Computed {
+			} else if c.Default != "" && !sqltext.Same(c.Default, have.Default) && !overridden || !sqltext.Same(c.Computed, have.Computed) {
 				return nil, sqlstate.New(sqlstate.InvalidColumnDefinition, "column %q inherits conflicting default values", c.Name)
 			}
 		}
@@ -250,7 +250,7 @@ func checkConforms(parent, child *catalog.Table) error {
 			return tabledesc.Mismatch("child table %q has different type for column %q", child.Name, c.Name)
 		case from.NotNull && !c.NotNull:
 			return tabledesc.Mismatch("column %q in child table must be marked NOT NULL", c.Name)
-		case from.Computed != "" && c.Computed != from.Computed:
+		case from.Computed != "" && !sqltext.Same(c.Computed, from.Computed):
 			return tabledesc.Mismatch("column %q in child table must have the generation expression of its parent", c.Name)
 		}
 	}
@@ -259,7 +259,7 @@ func checkConforms(parent, child *catalog.Table) error {
 		case from.NoInherit:
 		case c == nil:
 			return tabledesc.Mismatch("child table is missing constraint %q", from.Name)
-		case c.Expr != from.Expr:
+		case !sqltext.Same(c.Expr, from.Expr):
 			return tabledesc.Mismatch("child table %q has different definition for check constraint %q", child.Name, c.Name)
 		}
 	}
@@ -346,7 +346,7 @@ func inheritCheck(e *ddl.Statement, t *catalog.Table, from *catalog.Check, isEmp
 	switch c, _ := tabledesc.ConstraintNamed(t, from.Name).(*catalog.Check); {
 	case from.NoInherit:
 		return nil
-	case c == nil || c.Expr != from.Expr: // constraints.Add reports the conflict
+	case c == nil || !sqltext.Same(c.Expr, from.Expr): // constraints.Add reports the conflict
 	case c.NoInherit || from.Valid && !c.Valid:
 		return sqlstate.New(sqlstate.InvalidObjectDefinition, "constraint %q conflicts with non-inherited or NOT VALID constraint on relation %q", c.Name, t.Name)
 	default:

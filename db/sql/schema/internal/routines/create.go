@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/build"
 	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/schema/internal/ddl"
 	"simulacrum/db/sql/schema/internal/lookup"
@@ -262,7 +263,11 @@ func paramDefault(e *ddl.Statement, r *catalog.Routine, p catalog.Param, x tree.
 		return "", err
 	}
 	r.DependsOn = records.Union(r.DependsOn, uses)
-	return sqltext.QualifyTypes(e.Catalog, sqltext.QualifyRoutines(e.Catalog, tree.String(x)), true), validate.DefaultType(e, x, p.Type)
+	site := build.Site{Table: &catalog.Table{Database: r.Database, Schema: r.Schema}}
+	if !r.IsPolymorphic() {
+		site.Want = p.Type
+	}
+	return sqltext.QualifyRoutines(e.Catalog, e.Bind(site, x)), validate.DefaultType(e, x, p.Type)
 }
 
 func setResult(e *ddl.Statement, r *catalog.Routine, s *tree.CreateRoutine) (err error) {

@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/build"
 	"simulacrum/db/sql/schema/internal/ddl"
 	"simulacrum/db/sql/schema/internal/lookup"
 	"simulacrum/db/sql/schema/internal/records"
@@ -202,7 +203,7 @@ func triggerCondition(e *ddl.Statement, t *catalog.Table, g *catalog.TriggerDef,
 	if err != nil {
 		return "", err
 	}
-	text = tree.String(when)
+	text = e.Bind(build.Site{Table: t, Rows: []string{"old", "new"}}, when)
 	err = e.Runner.Prepare(sqltext.ConditionQuery(t) + text)
 	if err != nil {
 		// The position in the error refers to the generated query, not to the client's statement.

@@ -9,7 +9,6 @@ import (
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/internal/build"
-	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
@@ -160,7 +159,7 @@ func CheckStorable(x tree.Expr, where string, columns bool) error {
 }
 
 // checkWithoutQuery returns an error for a subquery, an aggregate or a window function, and for a column
-// unless columns is set. In computed columns and indexes it also refuses impure functions.
+// unless columns is set.
 func checkWithoutQuery(x tree.Expr, where string, columns bool) error {
 	var err *sqlstate.Error
 	fail := func(code sqlstate.Code, format string, at int) {
@@ -182,8 +181,6 @@ func checkWithoutQuery(x tree.Expr, where string, columns bool) error {
 				fail(sqlstate.WindowingError, "window functions are not allowed in %s", n.Position())
 			case len(builtins.Aggregates(name)) > 0 && len(builtins.Functions(name)) == 0:
 				fail(sqlstate.GroupingError, "aggregate functions are not allowed in %s", n.Position())
-			case (where == "computed column" || strings.HasPrefix(where, "index")) && isImpure(n):
-				fail(sqlstate.InvalidTableDefinition, "impure functions are not allowed in %s", n.Position())
 			}
 		}
 	})
@@ -191,14 +188,6 @@ func checkWithoutQuery(x tree.Expr, where string, columns bool) error {
 		return nil
 	}
 	return err
-}
-
-// isImpure reports whether the result of a call can change for the same row, so that it cannot be stored.
-func isImpure(f *tree.Func) bool {
-	all := builtins.Functions(f.Name[len(f.Name)-1])
-	return len(all) > 0 && !slices.ContainsFunc(all, func(o *scalar.Overload) bool {
-		return o.Volatility == scalar.Immutable || o.Volatility == scalar.Stable && len(f.Args) > 0
-	})
 }
 
 // QuoteNames returns the names as a comma-separated list of SQL identifiers.
@@ -213,7 +202,7 @@ func QuoteNames(names []string) string {
 // IsCall reports whether an expression is a call of a function and nothing else: those that are
 // volatile never give NULL.
 func IsCall(text string) bool {
-	x, err := parser.ParseExpr(text)
+	x, err := parser.ParseExpr(tree.Unmarked(text))
 	_, call := x.(*tree.Func)
 	return err == nil && call
 }
@@ -261,3 +250,7 @@ func TableNamesIn(root tree.Node) (names []*tree.TableName) {
 	})
 	return names
 }
+
+// Same reports whether two stored expressions are equal. One without a dialect equals one of any, since
+// older builds have not recorded it.
+func Same(a, b string) bool { return a == b || tree.Unmarked(a) == b || a == tree.Unmarked(b) }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/internal/build"
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/schema/internal/ddl"
 	"simulacrum/db/sql/schema/internal/partitions"
@@ -244,7 +245,7 @@ func (a *treeAlteration) addConstraintToTree(d *tree.ConstraintDef) error {
 	t := a.table
 	partitioned := a.table.PartitionKey != nil
 	switch have, _ := tabledesc.ConstraintNamed(t, d.Name).(*catalog.Check); {
-	case d.Kind == "CHECK" && have != nil && have.Inherited && t.Bound == nil && !d.NoInherit && (have.Valid || d.NotValid) && have.Expr == tree.String(d.Check):
+	case d.Kind == "CHECK" && have != nil && have.Inherited && t.Bound == nil && !d.NoInherit && (have.Valid || d.NotValid) && sqltext.Same(have.Expr, a.Bind(build.Site{Table: t}, d.Check)):
 		// The table already inherits the same check, which now becomes its own too.
 		return partitions.Update(a.Statement, t.ID, func(t *catalog.Table) error {
 			*catalog.HeritableCheck(d.Name)(t) = false

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/schema/internal/columns"
 	"simulacrum/db/sql/schema/internal/constraints"
 	"simulacrum/db/sql/schema/internal/ddl"
 	"simulacrum/db/sql/schema/internal/indexes"
@@ -111,6 +112,11 @@ func createColumns(e *ddl.Statement, t *catalog.Table, s *tree.CreateTable) ([]*
 	}
 	if err := likesAfter(e, t, s, len(s.Columns)); err != nil {
 		return nil, err
+	}
+	for i := range t.Columns {
+		if err := columns.BindComputed(e, t, &t.Columns[i]); err != nil {
+			return nil, err
+		}
 	}
 	// Foreign keys come last, since they may refer to another constraint, or use its index.
 	var tableReferences []*tree.ConstraintDef

@@ -105,9 +105,17 @@ func move(e *ddl.Statement, t *catalog.Table, database, schema, to string) error
 		return err
 	}
 	if t.Sequence != nil {
-		return sequences.FollowRename(e, t)
+		if err := sequences.FollowRename(e, t); err != nil {
+			return err
+		}
 	}
-	return nil
+	before := e.Catalog.FullName(e.Catalog.Current(t.ID))
+	return e.FollowRelationNames(t, func(n tree.TableName) tree.TableName {
+		if n == before {
+			return e.Catalog.FullName(t)
+		}
+		return n
+	})
 }
 
 // setOwner changes the owner of a relation and of the sequences of its columns.

@@ -36,7 +36,7 @@ func CreateDomain(e *ddl.Statement, s *tree.CreateDomain) error {
 	}
 	u.Domain = &catalog.Domain{Base: base, NotNull: s.NotNull, Default: DomainDefault(e.Catalog, base)}
 	if s.Default != nil {
-		if u.Domain.Default, err = domainText(e, s.Default, "DEFAULT"); err != nil {
+		if u.Domain.Default, err = domainText(e, u.Domain.Base, s.Default, "DEFAULT"); err != nil {
 			return err
 		}
 	}
@@ -56,12 +56,19 @@ func DomainDefault(c *lookup.Catalog, t *types.Type) string {
 	return ""
 }
 
-// domainText returns the stored form of a default or a check. Its names do not depend on the search path.
-func domainText(e *ddl.Statement, x tree.Expr, clause string) (string, error) {
+// domainText returns the stored form of a default or a check of a domain over base.
+func domainText(e *ddl.Statement, base *types.Type, x tree.Expr, clause string) (string, error) {
 	if err := sqltext.CheckStorable(x, clause, clause == "CHECK"); err != nil {
 		return "", err
 	}
-	return sqltext.QualifyTypes(e.Catalog, sqltext.QualifyRoutines(e.Catalog, tree.String(x)), true), nil
+	site := build.Site{Table: &catalog.Table{Columns: []catalog.Column{{Name: catalog.DomainValue, Type: base}}}}
+	if db, err := e.Catalog.Database(e.Session.Database); err == nil {
+		site.Table.Database = db.ID
+	}
+	if clause != "CHECK" {
+		site.Want = base
+	}
+	return sqltext.QualifyRoutines(e.Catalog, e.Bind(site, x)), nil
 }
 
 func domainCheckAt(u *catalog.UserType, name string) int {
@@ -81,7 +88,7 @@ func addDomainCheck(e *ddl.Statement, u *catalog.UserType, d *tree.ConstraintDef
 		}
 		name = u.Name + "_check" + strconv.Itoa(n)
 	}
-	text, err := domainText(e, d.Check, "CHECK")
+	text, err := domainText(e, u.Domain.Base, d.Check, "CHECK")
 	u.Domain.Checks = append(u.Domain.Checks, catalog.Check{Name: name, Expr: text, State: catalog.Public, Valid: !d.NotValid})
 	return text, err
 }
@@ -195,7 +202,7 @@ const valueIsNull = catalog.DomainValue + " IS NOT DISTINCT FROM NULL"
 func alterDomainValue(e *ddl.Statement, d *catalog.Domain, c *tree.AlterColumn) (violation string, err error) {
 	switch c.Action {
 	case "SET DEFAULT":
-		d.Default, err = domainText(e, c.Value, "DEFAULT")
+		d.Default, err = domainText(e, d.Base, c.Value, "DEFAULT")
 	case "DROP DEFAULT":
 		d.Default = ""
 	case "SET NOT NULL":

@@ -376,6 +376,7 @@ func NewQuery(e *ddl.Statement, q *tree.Select, uses []catalog.ID) (v *catalog.V
 	if err != nil {
 		return nil, err
 	}
+	uses = records.Union(uses, e.BindQuery(q))
 	sqltext.QualifyTables(e.Catalog, q)
 	v = &catalog.View{Query: tree.String(q), DependsOn: uses, Postgres: e.Session.Postgres, Known: map[catalog.ID]catalog.ColumnID{}}
 	// Known keeps a * in the query from including columns that are added later.
