@@ -28,7 +28,7 @@ type client struct {
 
 func (c *client) chance(percent int) bool { return c.Rand.IntN(100) < percent }
 
-// drawSettings returns session variables that change plans and thresholds, but no result.
+// drawSettings returns session variables that change plans and thresholds, and those that change values.
 func (c *client) drawSettings() [][2]string {
 	mode := "off"
 	if c.chance(c.Replay.Distributed) {
@@ -37,6 +37,13 @@ func (c *client) drawSettings() [][2]string {
 	settings := [][2]string{{"distsql", mode}}
 	if c.Replay.Postgres {
 		settings = append(settings, PostgresDialect())
+	}
+	if !c.Replay.Postgres { // PostgreSQL as the reference would also print its results in these styles
+		for _, v := range serial.ValueVariables() {
+			if c.chance(30) {
+				settings = append(settings, [2]string{v.Name, v.Others[c.Rand.IntN(len(v.Others))]})
+			}
+		}
 	}
 	if c.chance(50) {
 		settings = append(settings, [2]string{"optimizer_cost_seed", fmt.Sprint(1 + c.Rand.IntN(1000))})

@@ -23,9 +23,13 @@ func (l *Log) Case(m *Mismatch, ref *Reference) (c repro.Case, ok bool) {
 	if m.Txn.Historical {
 		p.statement.SQL = p.statement.referenceSQL()
 	}
-	// The dialect applies to all statements. The other settings only affect plans.
+	// The dialect applies to all statements, and ValueVariables to those of one transaction. The other
+	// settings only affect plans.
 	committed, own := []string{"SET extra_float_digits = 1"}, []string(nil)
 	for _, set := range m.Txn.Settings {
+		if switchSettings(nil, []string{set}) != nil {
+			continue
+		}
 		if strings.HasPrefix(set, "SET dialect") {
 			committed = append(committed, set)
 		} else {
@@ -33,9 +37,13 @@ func (l *Log) Case(m *Mismatch, ref *Reference) (c repro.Case, ok bool) {
 		}
 		p.onReference[set] = ""
 	}
+	var current []string
 	for _, x := range l.preceding(m.Txn) {
-		committed = append(committed, p.record(x, nil)...)
+		if script := p.record(x, nil); script != nil {
+			committed, current = slices.Concat(committed, switchSettings(current, x.Settings), script), x.Settings
+		}
 	}
+	committed = append(committed, switchSettings(current, m.Txn.Settings)...)
 	earlier := p.record(m.Txn, m.Statement)
 	c.Setups = [][]string{slices.Concat(committed, own, earlier), slices.Concat(committed, own, []string{"BEGIN"}, earlier)}
 	p.onReference["BEGIN"] = ""

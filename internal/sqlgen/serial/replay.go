@@ -59,15 +59,16 @@ type Report struct {
 
 type replayer struct {
 	Report
-	log     *Log
-	ref     *Reference
-	session Session
-	err     error // the first failure of session
-	changes []issuedChange
-	views   []string
-	renames []issuedChange // applied so far
-	applied []string       // statements that changed the reference
-	inTxn   bool           // the reference is inside an Atomic transaction
+	log      *Log
+	ref      *Reference
+	session  Session
+	err      error // the first failure of session
+	changes  []issuedChange
+	views    []string
+	renames  []issuedChange // applied so far
+	applied  []string       // statements that changed the reference
+	settings []string       // the Txn.Settings that the reference follows
+	inTxn    bool           // the reference is inside an Atomic transaction
 	// undefined names the first applied write whose effect may depend on the plan. The states of
 	// the two databases may differ from then on, so no later difference proves a bug.
 	undefined string
@@ -110,6 +111,7 @@ func (r *replayer) run() {
 		if i > 0 && order[i].at == order[i-1].at {
 			r.Ties++
 		}
+		r.follow(order[i].Txn)
 		before := len(r.applied)
 		r.replayTxn(order[i].Txn)
 		changed = len(r.applied) > before
@@ -126,6 +128,7 @@ func (r *replayer) decide(f *rejection, n int, changed bool) bool {
 	}
 	if f.want == nil || changed {
 		first := f.want == nil
+		r.follow(f.txn)
 		f.want = r.try(s)
 		if difference(s, f.got, f.want) == "" {
 			r.count(s, f.got, f.want)
@@ -164,6 +167,15 @@ func (r *replayer) checkPhysical(x *Txn, s *Statement, got *Result) {
 	if sqlclient.HasClass(got.Code, "23505", "23502") && !r.excusesFailure(x, s, got) {
 		r.mismatch(x, s, got, &Result{}, "failed with "+got.Code+", although it changes no value")
 	}
+}
+
+// follow gives the reference the ValueVariables of a transaction.
+func (r *replayer) follow(x *Txn) {
+	for _, set := range switchSettings(r.settings, x.Settings) {
+		r.control(set)
+		r.applied = append(r.applied, set)
+	}
+	r.settings = x.Settings
 }
 
 func (r *replayer) replayTxn(x *Txn) {

@@ -35,7 +35,7 @@ func exercises() []exercise {
 		{"extensions", (*trial).extensions}, {"cursors", (*trial).cursors}, {"roles", (*trial).roles},
 		{"session-objects", (*trial).sessionObjects}, {"prepared-lookups", (*trial).preparedLookups}, {"notifications", (*trial).notifications},
 		{"structured-types", (*trial).structuredTypes}, {"spellings", (*trial).spellings}, {"other-databases", (*trial).otherDatabases},
-		{"rewritten-rows", (*trial).rewrittenRows},
+		{"rewritten-rows", (*trial).rewrittenRows}, {"stored-expressions", (*trial).storedMeanings},
 	}
 }
 
