@@ -211,12 +211,13 @@ func (s *intervalSum) Result() (types.Datum, error) {
 
 // extreme is min and max.
 type extreme struct {
-	best types.Datum
-	want int // what Compare says of a better value
+	best     types.Datum
+	want     int // what Compare says of a better value
+	postgres bool
 }
 
 func (s *extreme) Add(a []types.Datum) error {
-	if s.best == nil || types.Compare(a[0], s.best) == s.want {
+	if s.best == nil || orderOf(s.postgres)(a[0], s.best) == s.want {
 		s.best = a[0]
 	}
 	return nil

@@ -72,7 +72,8 @@ var fieldKeys = &scalar.Overload{Name: "field_keys", Params: []*types.Type{types
 
 // CompositeComparison undoes what NewComparison has done for values of a composite type: it returns the
 // comparison as a call with the two rows as its arguments. It returns other expressions unchanged.
-func CompositeComparison(e scalar.Expr) scalar.Expr {
+// postgres selects the order of types.ComparePostgres.
+func CompositeComparison(e scalar.Expr, postgres bool) scalar.Expr {
 	c, ok := e.(*scalar.Compare)
 	if !ok {
 		return e
@@ -85,7 +86,7 @@ func CompositeComparison(e scalar.Expr) scalar.Expr {
 	o := &scalar.Overload{Name: "composite" + c.Op.String(), Params: []*types.Type{types.AnyType, types.AnyType}, Volatility: scalar.Immutable,
 		Returns: func([]*types.Type) *types.Type { return types.BoolType },
 		Eval: func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return scalar.CompareDatums(c.Op, types.NewArray(types.RecordType, a[:1]), types.NewArray(types.RecordType, a[1:])), nil
+			return scalar.CompareDatums(c.Op, types.Int(orderOf(postgres)(a[0], a[1])), types.Int(0)), nil
 		}}
 	return &scalar.Call{Overload: o, Args: []scalar.Expr{left.Args[0], right.Args[0]}, Typ: types.BoolType}
 }

@@ -2,6 +2,7 @@ package builtins
 
 import (
 	"math"
+	"slices"
 
 	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/sqlstate"
@@ -13,10 +14,17 @@ import (
 // epsilon is the tolerance of PostgreSQL's geometric comparisons.
 const epsilon = 1e-6
 
-func nearly(a, b float64) bool        { return a == b || math.Abs(a-b) <= epsilon }
-func clearlyBelow(a, b float64) bool  { return a+epsilon < b }
-func notAbove(a, b float64) bool      { return a <= b+epsilon }
-func samePoint(p, q types.Point) bool { return nearly(p.X, q.X) && nearly(p.Y, q.Y) }
+func nearly(a, b float64) bool       { return a == b || math.Abs(a-b) <= epsilon }
+func clearlyBelow(a, b float64) bool { return a+epsilon < b }
+func notAbove(a, b float64) bool     { return a <= b+epsilon }
+
+// samePoint reports whether two points are nearly equal. With a NaN they must be exactly equal, as in PostgreSQL.
+func samePoint(p, q types.Point) bool {
+	if slices.ContainsFunc([]float64{p.X, p.Y, q.X, q.Y}, math.IsNaN) {
+		return types.CompareFloats(p.X, q.X) == 0 && types.CompareFloats(p.Y, q.Y) == 0
+	}
+	return nearly(p.X, q.X) && nearly(p.Y, q.Y)
+}
 
 // extentOf returns a box, or the box that consists of a point.
 func extentOf(d types.Datum) types.Box {
@@ -76,6 +84,8 @@ func addGeometricRelations(b *tables) {
 	})
 }
 
+func isFinitePoint(p types.Point) bool { return p.X-p.X == 0 && p.Y-p.Y == 0 }
+
 // transformPoint applies an arithmetic operator to two points as complex numbers.
 func transformPoint(op string, p, q types.Point) types.Point {
 	switch op {
@@ -97,10 +107,13 @@ func addGeometry(b *tables) {
 			if op == "/" && q == (types.Point{}) {
 				return nil, sqlstate.New(sqlstate.DivisionByZero, "division by zero")
 			}
-			if a[0].Family() == a[1].Family() {
-				return transformPoint(op, x.Low, q).Datum(), nil
-			}
 			high, low := transformPoint(op, x.High, q), transformPoint(op, x.Low, q)
+			if isFinitePoint(x.High) && isFinitePoint(x.Low) && isFinitePoint(q) && !(isFinitePoint(high) && isFinitePoint(low)) {
+				return nil, sqlstate.New(sqlstate.NumericValueOutOfRange, "value out of range: overflow")
+			}
+			if a[0].Family() == a[1].Family() {
+				return low.Datum(), nil
+			}
 			if op == "*" || op == "/" {
 				high, low = low, high // PostgreSQL then swaps equal coordinates, which shows with 0 and -0
 			}

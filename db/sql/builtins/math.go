@@ -153,7 +153,7 @@ func (b *tables) addRoots() {
 		}},
 		{"width_bucket(float, float, float, int) int", widthBucket},
 		{"width_bucket(decimal, decimal, decimal, int) int", widthBucket},
-		{"width_bucket(anyelement, anyarray) int", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+		{"width_bucket(anyelement, anyarray) int", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 			n := 0
 			if len(a[1].(*types.Array).Dims) > 1 {
 				return nil, sqlstate.New(sqlstate.ArraySubscriptError, "thresholds must be one-dimensional array")
@@ -162,7 +162,7 @@ func (b *tables) addRoots() {
 				return nil, sqlstate.New(sqlstate.NullValueNotAllowed, "thresholds array must not contain NULLs")
 			}
 			for _, it := range a[1].(*types.Array).Items {
-				if types.Compare(a[0], it) >= 0 {
+				if orderOf(postgresDialect(c))(a[0], it) >= 0 {
 					n++
 				}
 			}

@@ -56,6 +56,8 @@ func IsPortable(e scalar.Expr) bool {
 
 func isPortableCall(o *scalar.Overload, args []scalar.Expr) bool {
 	switch {
+	case o.Inequality != nil: // the builder has chosen it for a dialect
+		return true
 	case o.UserDefined || !portableNames[o.Name]:
 		return false
 	case o.Name == "->" || o.Name == "->>": // the dialects differ on element 0 of a scalar

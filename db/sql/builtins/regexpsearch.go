@@ -62,6 +62,9 @@ func countInstructions(pattern string) int64 {
 
 // matchRegexp reports whether s contains a match.
 func matchRegexp(c *scalar.Context, re *regexp.Regexp, s string) (bool, error) {
+	if err := checkWordBoundaries(c, re, s); err != nil {
+		return false, err
+	}
 	r := longSearch(c, re, s)
 	if r == nil {
 		return re.MatchString(s), nil
@@ -72,6 +75,9 @@ func matchRegexp(c *scalar.Context, re *regexp.Regexp, s string) (bool, error) {
 
 // findRegexp returns the byte offsets of the first match and its groups, or nil.
 func findRegexp(c *scalar.Context, re *regexp.Regexp, s string) ([]int, error) {
+	if err := checkWordBoundaries(c, re, s); err != nil {
+		return nil, err
+	}
 	r := longSearch(c, re, s)
 	if r == nil {
 		return re.FindStringSubmatchIndex(s), nil

@@ -110,6 +110,7 @@ func translateRegexp(pattern string, o regexpOptions) (string, error) {
 		t.fail("parentheses () not balanced")
 	}
 	t.applyPreference()
+	t.resolveWordEdges()
 	t.fold = false // literals and brackets have been folded
 	return t.goFlags() + strings.Join(t.atoms, ""), t.err
 }
@@ -258,8 +259,10 @@ func (t *regexpTranslator) atom() int {
 		s = "^"
 	case (t.flavor != basicRegexp || t.rest == "$" || strings.HasPrefix(t.rest, `$\)`)) && t.accept("$"):
 		s = "$"
-	case t.accept("[[:<:]]"), t.accept("[[:>:]]"), t.flavor == basicRegexp && (t.accept(`\<`) || t.accept(`\>`)):
-		s = `\b`
+	case t.accept("[[:<:]]"), t.flavor == basicRegexp && t.accept(`\<`):
+		s = wordStart
+	case t.accept("[[:>:]]"), t.flavor == basicRegexp && t.accept(`\>`):
+		s = wordEnd
 	case t.accept("."):
 		s, t.quantifiable = ".", true
 	case t.accept("["):
@@ -298,7 +301,7 @@ func (t *regexpTranslator) literal(r rune) string {
 	return quoteRune(r)
 }
 
-var constraintEscapes = map[rune]string{'A': `\A`, 'Z': `\z`, 'm': `\b`, 'M': `\b`, 'y': `\b`, 'Y': `\B`}
+var constraintEscapes = map[rune]string{'A': `\A`, 'Z': `\z`, 'm': wordStart, 'M': wordEnd, 'y': `\b`, 'Y': `\B`}
 
 // escape reads what follows a backslash outside of brackets.
 func (t *regexpTranslator) escape() string {

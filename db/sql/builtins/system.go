@@ -162,7 +162,7 @@ func addSystem(b *tables) {
 		{"inet_client_port() int", constant(types.Int(0))}, {"inet_server_port() int", constant(types.Int(0))},
 	})
 	b.register(scalar.Immutable, []def{
-		{"?greatest(anyelement...) anyelement", furthest(1)}, {"?least(anyelement...) anyelement", furthest(-1)},
+		{"?greatest(anyelement...) anyelement", furthest(1, types.Compare)}, {"?least(anyelement...) anyelement", furthest(-1, types.Compare)},
 		{"?nullif(anyelement, anyelement) anyelement", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			if a[0] != nil && a[1] != nil && types.Compare(a[0], a[1]) == 0 {
 				return nil, nil
@@ -184,11 +184,12 @@ func addSystem(b *tables) {
 	})
 }
 
-func furthest(want int) evalFunc {
+// furthest returns greatest if want is 1, and least if it is -1.
+func furthest(want int, compare func(a, b types.Datum) int) evalFunc {
 	return func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 		var best types.Datum
 		for _, d := range a {
-			if d != nil && (best == nil || types.Compare(d, best) == want) {
+			if d != nil && (best == nil || compare(d, best) == want) {
 				best = d
 			}
 		}
@@ -218,7 +219,8 @@ func addCatalog(b *tables) {
 	})
 	for _, sig := range []string{
 		"?format_type(oid, int) text", "pg_get_expr(text, oid) text", "pg_get_expr(text, oid, bool) text", "pg_get_indexdef(oid) text", "pg_get_indexdef(oid, int, bool) text",
-		"pg_get_constraintdef(oid) text", "pg_get_constraintdef(oid, bool) text", "pg_get_viewdef(oid) text", "pg_get_viewdef(oid, bool) text", "pg_get_userbyid(oid) text",
+		"pg_get_constraintdef(oid) text", "pg_get_constraintdef(oid, bool) text", "pg_get_viewdef(oid) text", "pg_get_viewdef(oid, bool) text",
+		"pg_get_viewdef(text) text", "pg_get_viewdef(text, bool) text", "pg_get_userbyid(oid) text",
 		"pg_sequence_parameters(oid) record", "pg_get_serial_sequence(text, text) text", "pg_get_functiondef(oid) text", "pg_get_function_result(oid) text", "pg_get_function_arguments(oid) text",
 		"pg_get_function_identity_arguments(oid) text", "pg_get_function_sqlbody(oid) text", "pg_get_function_arg_default(oid, int) text", "pg_get_partkeydef(oid) text", "pg_get_statisticsobjdef_columns(oid) text",
 		"obj_description(oid) text", "obj_description(oid, text) text", "col_description(oid, int) text", "shobj_description(oid, text) text",
@@ -226,7 +228,7 @@ func addCatalog(b *tables) {
 		"pg_opclass_is_visible(oid) bool", "pg_opfamily_is_visible(oid) bool", "pg_statistics_obj_is_visible(oid) bool", "pg_ts_config_is_visible(oid) bool", "pg_ts_dict_is_visible(oid) bool",
 		"pg_ts_parser_is_visible(oid) bool", "pg_ts_template_is_visible(oid) bool", "pg_conversion_is_visible(oid) bool", "pg_char_to_encoding(text) int",
 		"pg_relation_is_updatable(oid, bool) int", "pg_column_is_updatable(oid, int, bool) bool",
-		"pg_table_size(oid) int", "pg_relation_size(oid) int", "pg_total_relation_size(oid) int", "pg_database_size(text) int", "pg_tablespace_location(oid) text",
+		"pg_table_size(regclass) int", "pg_relation_size(regclass) int", "pg_total_relation_size(regclass) int", "pg_database_size(text) int", "pg_tablespace_location(oid) text",
 		"to_regclass(text) regclass", "to_regtype(text) regtype", "to_regproc(text) regproc", "to_regprocedure(text) regprocedure", "to_regnamespace(text) regnamespace", "to_regrole(text) regrole",
 		"pg_get_ruledef(oid) text", "pg_get_ruledef(oid, bool) text", "pg_get_triggerdef(oid) text", "pg_get_triggerdef(oid, bool) text", "pg_trigger_depth() int",
 		"pg_relation_is_publishable(regclass) bool", "pg_partition_root(regclass) regclass", "pg_get_partition_constraintdef(oid) text", "pg_size_pretty(int) text",

@@ -47,7 +47,7 @@ func (b *tables) registerPrinting(signature string, f typedFunc) {
 // needsTypes reports whether printing values of these types requires the types.
 func needsTypes(list ...*types.Type) bool {
 	for _, t := range list {
-		if t.Family == types.TupleFamily || t.Family == types.EnumFamily || t.OID == types.OIDFloat4 || t.OID == types.OIDXID8 || t.Elem != nil && needsTypes(t.Elem) {
+		if t.Family == types.TupleFamily || t.Family == types.EnumFamily || t.OID == types.OIDFloat4 || t.OID == types.OIDXID8 || t.OID == types.OIDBPChar || t.Elem != nil && needsTypes(t.Elem) {
 			return true
 		}
 	}

@@ -33,6 +33,13 @@ const (
 // expressions and internal statements.
 const HashFunction = "crdb_internal_partition_remainder"
 
+// KeyOrderFunction names the function that InKeyOrder calls. Like HashFunction, it is not for users.
+const KeyOrderFunction = "crdb_internal_in_key_order"
+
+// InKeyOrder makes the condition of a partition compare as indexes do. A row with NaN must belong to
+// the same partition in both dialects.
+func InKeyOrder(condition string) string { return KeyOrderFunction + "(" + condition + ")" }
+
 // PartitionBound selects the rows of a partition. Its values are SQL literals whose meaning does not
 // depend on the session.
 type PartitionBound struct {

@@ -13,8 +13,8 @@ func TestRowWithNullFieldsIsNotNull(t *testing.T) {
 	s.run("SET dialect = postgresql; CREATE TYPE pair AS (a INT, b TEXT)")
 	s.run("CREATE TABLE p (v pair NOT NULL, k INT PRIMARY KEY); INSERT INTO p VALUES ('(,)', 1), ('(,b)', 2)")
 
-	s.expect("SELECT min(v) FROM p", "min\n  (,)\n")
-	s.expect("SELECT max(v) FROM p", "max\n  (,b)\n")
+	s.expect("SELECT min(v) FROM p", "min\n  (,b)\n")
+	s.expect("SELECT max(v) FROM p", "max\n  (,)\n")
 	s.expect("SELECT p::text FROM (VALUES (1)) one (k) LEFT JOIN p USING (k)", "p\n  (\"(,)\",1)\n")
 	s.expect("SELECT rank(NULL::pair) WITHIN GROUP (ORDER BY v) FROM p", "rank\n  3\n")
 	s.expect("SELECT (k, v) = (SELECT k, v FROM p WHERE k = 2) AS same FROM p WHERE k = 2", "same\n  t\n")

@@ -26,6 +26,12 @@ func (l tableLocker) lockReindexed(s *tree.Reindex, mode advisory.Mode) error {
 	if err != nil {
 		return err
 	}
+	if (s.Kind == "INDEX" || s.Kind == "TABLE") && len(tables) == 1 && tables[0].PartitionKey != nil {
+		// PostgreSQL uses a transaction for each partition.
+		if err := l.standalone(l.t, "REINDEX "+s.Kind, func() error { return nil }); err != nil {
+			return err
+		}
+	}
 	for _, table := range tables {
 		if err := l.acquire(schema.TableKey(table.ID), mode); err != nil {
 			return err

@@ -133,7 +133,7 @@ func (r *runner) Describe(q *tree.Select) (names []string, cols []*types.Type, u
 	if n := len(s.Prepared.Params); n > len(r.c.call.args) {
 		return nil, nil, nil, sqlstate.New(sqlstate.UndefinedParameter, "there is no parameter $%d", n)
 	}
-	return s.Prepared.Names, s.Prepared.Types, s.Prepared.Dependencies(), nil
+	return s.Prepared.Names, s.Prepared.Declared, s.Prepared.Dependencies(), nil
 }
 
 // Settings implements schema.Runner.

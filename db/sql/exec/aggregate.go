@@ -382,11 +382,11 @@ func (k *collected) compute() error {
 		if len(k.by) == 0 { // PostgreSQL sorts the values of DISTINCT
 			for i := range k.a.Args {
 				o.at = append(o.at, i)
-				o.by = append(o.by, plan.Order{NullsLast: true})
+				o.by = append(o.by, plan.Order{NullsLast: true, Postgres: k.c.Eval.Settings.Postgres})
 			}
 		}
-		for _, at := range o.at {
-			o.kind = append(o.kind, comparer(all.Cols[at].Type))
+		for i, at := range o.at {
+			o.kind = append(o.kind, comparer(all.Cols[at].Type, o.by[i]))
 		}
 		slices.SortStableFunc(idx, func(i, j int32) int { return o.compare(all, int(i), all, int(j)) })
 	}

@@ -84,7 +84,7 @@ func negative(d types.Datum) bool {
 	case types.Float:
 		return !(d >= 0)
 	case types.Decimal:
-		return d.Negative && !d.IsZero() || isNaN(d)
+		return d.Negative && !d.IsZero() || types.IsNaN(d)
 	case types.Interval:
 		return types.Compare(d, types.Interval{}) < 0
 	}
@@ -157,7 +157,7 @@ func (e *edges) rangeBound(row int, b plan.Bound, offset types.Datum, start bool
 	at, by := e.by.at[0], e.by.by[0]
 	v := e.all.Cols[at]
 	own := v.Get(row)
-	if own == nil || isNaN(own) { // NULL and NaN are in range of their peers alone
+	if own == nil || types.IsNaN(own) { // NULL and NaN are in range of their peers alone
 		p := e.peers.groups[e.peers.of[row]]
 		if start {
 			return p.start, nil
@@ -197,7 +197,7 @@ func (e *edges) rangeLimit(own types.Datum, t *types.Type, offset types.Datum, o
 		op, sign = "-", -1
 	}
 	against := func(limit types.Datum) func(types.Datum) (int, error) {
-		return func(d types.Datum) (int, error) { return types.Compare(d, limit), nil }
+		return func(d types.Datum) (int, error) { return e.by.by[0].Compare(d, limit), nil }
 	}
 	switch {
 	case infinity(offset) != 0 && infinity(own) == -sign: // the sum is undefined: every number is in range
@@ -240,16 +240,6 @@ func timeLimit(own types.Datum, offset types.Interval, sign int) func(types.Datu
 		limit = own
 	}
 	return func(d types.Datum) (int, error) { return types.Compare(d, limit), nil }
-}
-
-func isNaN(d types.Datum) bool {
-	switch d := d.(type) {
-	case types.Float:
-		return math.IsNaN(float64(d))
-	case types.Decimal:
-		return d.Form == apd.NaN || d.Form == apd.NaNSignaling
-	}
-	return false
 }
 
 // infinity returns the sign of an infinite number, and 0 for any other value.

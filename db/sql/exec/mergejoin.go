@@ -43,7 +43,7 @@ func newMergeJoin(c *Context, n *plan.MergeJoin) (Operator, error) {
 		return nil, err
 	}
 	for _, at := range j.lat {
-		j.compare = append(j.compare, comparer(lcols[at].Type))
+		j.compare = append(j.compare, comparer(lcols[at].Type, plan.Order{}))
 	}
 	j.m = newMatcher(c, n.Kind, lcols, rcols, n.On)
 	return j, nil

@@ -24,14 +24,16 @@ func newOrder(cols []plan.Col, by []plan.Order) (*order, error) {
 			return nil, err
 		}
 		o.at = append(o.at, at)
-		o.kind = append(o.kind, comparer(cols[at].Type))
+		o.kind = append(o.kind, comparer(cols[at].Type, p))
 	}
 	return o, nil
 }
 
-// comparer compares two values that are not NULL.
-func comparer(t *types.Type) func(a *types.Vec, i int, b *types.Vec, j int) int {
+// comparer returns a function that compares two values of type t that are not NULL.
+func comparer(t *types.Type, by plan.Order) func(a *types.Vec, i int, b *types.Vec, j int) int {
 	switch {
+	case by.Postgres:
+		return func(a *types.Vec, i int, b *types.Vec, j int) int { return types.ComparePostgres(a.Get(i), b.Get(j)) }
 	case t.Family == types.FloatFamily:
 		return func(a *types.Vec, i int, b *types.Vec, j int) int {
 			return types.CompareFloats(math.Float64frombits(uint64(a.Words[i])), math.Float64frombits(uint64(b.Words[j])))

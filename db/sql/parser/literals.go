@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
 )
 
 // hex is the value of a hexadecimal digit, or -1.
@@ -152,7 +153,11 @@ func (l *lexer) prefixed(t *token, prefix byte) {
 			l.fail(int(t.start), sqlstate.InvalidTextRepresentation, "%q is not a valid binary digit", t.text[i:i+1])
 		}
 	default:
-		t.kind, t.text = byteStr, l.hexBytes(int(t.start), l.quote('\'', false))
+		digits := l.quote('\'', false)
+		t.kind, t.text = byteStr, l.hexBytes(int(t.start), digits+"0"[:len(digits)%2])
+		if len(digits)%2 != 0 && t.text != "" { // half a byte can only mean bits
+			t.kind, t.text = bitStr, (&tree.BytesLit{Value: t.text}).AsBits().Bits[:4*len(digits)]
+		}
 	}
 }
 
@@ -165,9 +170,6 @@ func (l *lexer) hexBytes(start int, digits string) string {
 			return ""
 		}
 		b[i] = byte(high<<4 | low)
-	}
-	if len(digits)%2 != 0 {
-		l.fail(start, sqlstate.SyntaxError, "a hexadecimal string must have an even number of digits")
 	}
 	return string(b)
 }

@@ -20,7 +20,7 @@ func (p *parser) primary() (x tree.Expr, field bool) {
 		return &tree.StrLit{Pos: pos, Value: t.text}, false
 	case byteStr:
 		p.at++
-		return &tree.BytesLit{Pos: pos, Value: t.text}, false
+		return &tree.BytesLit{Pos: pos, Value: t.text, Plain: p.lex.src[t.start] == 'b'}, false
 	case bitStr:
 		p.at++
 		return &tree.BitLit{Pos: pos, Bits: t.text}, false

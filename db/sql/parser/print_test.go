@@ -122,5 +122,5 @@ SELECT 1 UNION SELECT 2 INTERSECT SELECT 3 EXCEPT ALL (SELECT 4 UNION SELECT 5)
 SELECT * FROM a INNER JOIN b ON a.x = b.x LEFT JOIN (c CROSS JOIN d) USING (x), e@i AS f(g, h)
 select count(*) filter (where a) over (partition by b order by c rows 1 preceding) from t => SELECT count(*) FILTER (WHERE a) OVER (PARTITION BY b ORDER BY c ROWS BETWEEN 1 PRECEDING AND CURRENT ROW) FROM t
 select extract(year from a), substring(a from 2 for 3), trim(leading 'x' from a), position('a' in b) => SELECT extract(year FROM a), substring(a, 2, 3), ltrim(a, 'x'), strpos(b, 'a')
-select 'it''s', e'a\x62', b'\x01', x'ff', B'01', $1, $$a$$ => SELECT 'it''s', 'ab', x'01', x'ff', B'01', $1, 'a'
+select 'it''s', e'a\x62', b'\x01', x'ff', B'01', $1, $$a$$ => SELECT 'it''s', 'ab', b'\x01', x'ff', B'01', $1, 'a'
 `

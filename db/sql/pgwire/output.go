@@ -135,7 +135,7 @@ func (o *output) Rows(b *types.Batch) error {
 			}
 			from := len(o.buf)
 			o.buf = append(o.buf, 0, 0, 0, 0)
-			if format(o.formats, k) == 1 {
+			if format(o.formats, k) == 1 && (v.Type.OID != types.OIDBPChar || v.Type.Collate != nil) { // a padded CHAR is alike in both
 				o.buf = types.AppendBinary(o.buf, v.Get(i), v.Type)
 			} else {
 				o.buf = appendText(o.buf, v, i, f)

@@ -52,6 +52,7 @@ func checkPlanSample[T any](s *formats.Suite, kind string, example T, encode fun
 func skipGatewayFields(s *formats.Suite) {
 	s.Skip("plan.Base", "Ordering", "Rows", "Cost")
 	s.Skip("plan.Col", "Name")
+	s.Skip("plan.Order", "Postgres") // such a plan stays at the gateway
 	s.Skip("scalar.Const", "Literal")
 	s.Skip("plan.Project", "DropsOrder")
 	s.Skip("plan.Distinct", "Err")

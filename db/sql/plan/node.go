@@ -24,6 +24,16 @@ type Order struct {
 	Col       scalar.Col
 	Desc      bool
 	NullsLast bool // where NULLs stand in the result, whatever Desc says
+	// Postgres is set if values are ordered by types.ComparePostgres, and that differs from the order of an index.
+	Postgres bool
+}
+
+// Compare compares two values in the ascending form of the order.
+func (o Order) Compare(a, b types.Datum) int {
+	if o.Postgres {
+		return types.ComparePostgres(a, b)
+	}
+	return types.Compare(a, b)
 }
 
 // Node is an operator. The concrete types are those of this package.

@@ -40,6 +40,9 @@ func drop(e *ddl.Statement, s *tree.Drop) error {
 
 //house:flat one case a statement
 func dispatch(e *ddl.Statement, s tree.Statement) error {
+	if e.Session.Postgres {
+		tree.SpellBits(s)
+	}
 	switch s := s.(type) {
 	case *tree.CreateDatabase:
 		return databases.Create(e, s)

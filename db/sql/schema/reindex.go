@@ -12,6 +12,9 @@ import (
 func (c *Catalog) ReindexTables(s *tree.Reindex) ([]*catalog.Table, error) {
 	if s.Kind == "INDEX" || s.Kind == "TABLE" {
 		t, err := reindexRelation(c, s)
+		if err == nil && s.Concurrently {
+			err = checkConcurrentReindex(c, t, s)
+		}
 		if err != nil || t.Kind == catalog.VirtualKind {
 			return nil, err
 		}
@@ -54,3 +57,14 @@ func reindexRelation(c *Catalog, s *tree.Reindex) (*catalog.Table, error) {
 }
 
 func isIndexable(t *catalog.Table) bool { return t.Kind != catalog.ViewKind && t.Sequence == nil }
+
+// checkConcurrentReindex refuses what PostgreSQL cannot rebuild concurrently.
+func checkConcurrentReindex(c *Catalog, t *catalog.Table, s *tree.Reindex) error {
+	if t.Kind == catalog.VirtualKind {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "cannot reindex system catalogs concurrently")
+	}
+	if _, x, err := c.Index(s.Name); err == nil && x.Exclusion != nil {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "concurrent index creation for exclusion constraints is not supported")
+	}
+	return nil
+}

@@ -55,6 +55,8 @@ type Prepared struct {
 	// Names and Types are those of the result's columns; empty if the statement gives no rows.
 	Names []string
 	Types []*types.Type
+	// Declared is like Types, but a column that comes straight from a table keeps its domain.
+	Declared []*types.Type
 	// Params are the types of $1, $2, ...
 	Params []*types.Type
 	// Versions are the descriptors that were used. A statement prepared with others has to be prepared again.

@@ -42,6 +42,8 @@ func newSession() *session {
 //	plan                 the plan with its estimates
 //	memo                 the groups after exploration
 //	error                the error that the statement has
+//
+// The argument postgresql selects that dialect.
 func (s *session) run(t *testing.T, d *datadriven.TestData) string {
 	input := s.rename(d.Input)
 	switch d.Cmd {
@@ -59,6 +61,10 @@ func (s *session) run(t *testing.T, d *datadriven.TestData) string {
 	expect := ""
 	d.MaybeScanArgs(t, "expect", &expect)
 	cfg := s.cfg
+	if d.HasArg("postgresql") {
+		cfg.Settings = new(*cfg.Settings)
+		cfg.Settings.Postgres = true
+	}
 	if d.Cmd == "build" {
 		cfg.Off = map[string]bool{}
 		for _, r := range AllRules() {

@@ -190,7 +190,7 @@ func (j *joiner) merge() {
 			var used []int
 			for _, x := range order {
 				i := slices.IndexFunc(cols, func(c [2]scalar.Col) bool { return c[side] == x.Col && c[1-side] != 0 })
-				if i < 0 || slices.Contains(used, i) {
+				if i < 0 || slices.Contains(used, i) || x.Postgres { // a merge join compares as indexes do
 					break
 				}
 				used = append(used, i)

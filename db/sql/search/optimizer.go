@@ -78,6 +78,9 @@ func orderKey(o []plan.Order) string {
 		if x.NullsLast {
 			flags |= 2
 		}
+		if x.Postgres {
+			flags |= 4
+		}
 		b = append(b, byte(x.Col), byte(x.Col>>8), byte(x.Col>>16), flags)
 	}
 	return string(b)
@@ -206,7 +209,7 @@ func prefix(have, want []plan.Order, p *memo.Props) int {
 	var seen memo.ColSet
 	at := 0
 	fits := func(w plan.Order) bool {
-		return at < len(have) && have[at].Desc == w.Desc && (have[at].NullsLast == w.NullsLast || p.NotNull.Has(w.Col))
+		return at < len(have) && have[at].Desc == w.Desc && have[at].Postgres == w.Postgres && (have[at].NullsLast == w.NullsLast || p.NotNull.Has(w.Col))
 	}
 	for i, w := range want {
 		if at >= len(have) || have[at].Col != w.Col {

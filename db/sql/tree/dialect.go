@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"fmt"
 	"reflect"
 	"strings"
 )
@@ -94,4 +95,26 @@ func replaceExprs(v reflect.Value, replace func(Expr) Expr) {
 			replaceExprs(v.Index(i), replace)
 		}
 	}
+}
+
+// AsBits returns PostgreSQL's reading of the literal. Its digits have not been checked.
+func (x *BytesLit) AsBits() *BitLit {
+	if x.Plain {
+		return &BitLit{Pos: x.Pos, Bits: x.Value}
+	}
+	var bits []byte
+	for _, b := range []byte(x.Value) {
+		bits = fmt.Appendf(bits, "%08b", b)
+	}
+	return &BitLit{Pos: x.Pos, Bits: string(bits)}
+}
+
+// SpellBits replaces each BytesLit below root by its AsBits. In a stored text, x'...' always means bytes.
+func SpellBits(root Node) {
+	ReplaceExprs(root, func(x Expr) Expr {
+		if literal, ok := x.(*BytesLit); ok {
+			return literal.AsBits()
+		}
+		return x
+	})
 }

@@ -25,10 +25,11 @@ type (
 		Pos
 		Value string
 	}
-	// BytesLit is b'...' or x'...' with CockroachDB's meaning of bytes.
+	// BytesLit is b'...' or x'...'. It means bytes in CockroachDB, and AsBits in PostgreSQL.
 	BytesLit struct {
 		Pos
 		Value string
+		Plain bool // the prefix is b
 	}
 	// BitLit is B'0101'.
 	BitLit struct {

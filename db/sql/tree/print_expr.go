@@ -2,6 +2,7 @@ package tree
 
 import (
 	"encoding/hex"
+	"fmt"
 	"strings"
 
 	"simulacrum/db/sql/types"
@@ -193,7 +194,11 @@ func (p *printer) operand(n Node) bool {
 	case *StrLit:
 		p.put(text(x.Value))
 	case *BytesLit:
-		p.put("x'", hex.EncodeToString([]byte(x.Value)), "'")
+		if x.Plain {
+			p.put("b'", escapeBytes(x.Value), "'")
+		} else {
+			p.put("x'", hex.EncodeToString([]byte(x.Value)), "'")
+		}
 	case *BitLit:
 		p.put("B'", x.Bits, "'")
 	case *BoolLit:
@@ -446,4 +451,17 @@ func (p *printer) bound(b Bound) {
 		p.put(b.Offset, " ")
 	}
 	p.put([]string{"UNBOUNDED PRECEDING", "PRECEDING", "CURRENT ROW", "FOLLOWING", "UNBOUNDED FOLLOWING"}[b.Kind])
+}
+
+// escapeBytes returns the contents of a literal b'...'.
+func escapeBytes(s string) string {
+	var out []byte
+	for _, c := range []byte(s) {
+		if c < ' ' || c > '~' || c == '\\' || c == '\'' {
+			out = fmt.Appendf(out, `\x%02x`, c)
+		} else {
+			out = append(out, c)
+		}
+	}
+	return string(out)
 }

@@ -6,6 +6,7 @@ import (
 	"math/big"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/cockroachdb/apd/v3"
 )
@@ -13,9 +14,18 @@ import (
 // FormatText returns the text of a value as PostgreSQL sends it to clients; a boolean is "t" or "f". NULL, which has no text, gives "".
 func FormatText(d Datum, t *Type, f *Format) string {
 	if s, ok := d.(String); ok {
-		return string(s)
+		return string(Padded(s, t, f))
 	}
 	return string(AppendText(nil, d, t, f))
+}
+
+// Padded returns s with the trailing spaces that a CHAR(n) shows in the PostgreSQL dialect. Values are
+// stored and compared without them.
+func Padded(s String, t *Type, f *Format) String {
+	if t == nil || t.OID != OIDBPChar || f == nil || !f.Postgres {
+		return s
+	}
+	return s + String(strings.Repeat(" ", max(int(t.Width)-utf8.RuneCountInString(string(s)), 0)))
 }
 
 // AppendText appends what FormatText returns. The type may be nil if the value says enough itself.
@@ -36,7 +46,7 @@ func AppendText(b []byte, d Datum, t *Type, f *Format) []byte {
 		}
 		return AppendDecimal(b, x.Decimal)
 	case String:
-		return append(b, x...)
+		return append(b, Padded(x, t, f)...)
 	case RawJSON:
 		return append(b, x...)
 	case *Structured:

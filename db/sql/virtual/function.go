@@ -219,9 +219,9 @@ func constraintDefinition(s *Source, a []types.Datum) (types.Datum, error) {
 }
 
 func viewDefinition(s *Source, a []types.Datum) (types.Datum, error) {
-	t, _ := s.find(oidOf(a[0]))
+	t, err := s.tableOf(a[0])
 	if t == nil || t.View == nil {
-		return nil, nil
+		return nil, err
 	}
 	return types.String(s.viewQuery(t)), nil
 }

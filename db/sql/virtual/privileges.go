@@ -165,19 +165,25 @@ func (s *Source) schemaHeader(db *catalog.Database, x *catalog.Schema) *catalog.
 	return &h
 }
 
+// tableOf returns the relation with a name or an OID. Only an unknown name is an error.
+func (s *Source) tableOf(d types.Datum) (*catalog.Table, error) {
+	text, named := d.(types.String)
+	if !named {
+		t, _ := s.find(oidOf(d))
+		return t, nil
+	}
+	n, err := parser.ParseTableName(string(text))
+	if err != nil {
+		return nil, err
+	}
+	return s.Catalog.Table(*n)
+}
+
 // relationOf is thing for tables, sequences and columns.
 func (s *Source) relationOf(what string, args []types.Datum) (*catalog.Header, error) {
-	var t *catalog.Table
-	if text, named := args[0].(types.String); named {
-		n, err := parser.ParseTableName(string(text))
-		if err != nil {
-			return nil, err
-		}
-		if t, err = s.Catalog.Table(*n); err != nil {
-			return nil, err
-		}
-	} else if t, _ = s.find(oidOf(args[0])); t == nil {
-		return nil, nil
+	t, err := s.tableOf(args[0])
+	if t == nil {
+		return nil, err
 	}
 	if what == "sequence" && t.Sequence == nil {
 		return nil, sqlstate.New(sqlstate.WrongObjectType, "%q is not a sequence", t.Name)

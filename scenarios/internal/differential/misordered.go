@@ -13,7 +13,7 @@ import (
 const tsvectorOID, tsqueryOID = 3614, 3615
 
 // misorderedColumns names the columns in which a response has shown a value that sorts otherwise than in
-// PostgreSQL: a NaN, an hstore, a tsvector or a tsquery. A comparison of such a column selects other rows.
+// PostgreSQL: an hstore, a tsvector or a tsquery. A comparison of such a column selects other rows.
 type misorderedColumns []string
 
 // add adds the columns of a response that have such a value.
@@ -21,7 +21,7 @@ func (m *misorderedColumns) add(r *wire.Response) {
 	for i, name := range r.Columns {
 		isTextSearch := i < len(r.OIDs) && (r.OIDs[i] == tsvectorOID || r.OIDs[i] == tsqueryOID)
 		misordered := func(row [][]byte) bool {
-			return i < len(row) && row[i] != nil && (isTextSearch || string(row[i]) == "NaN" || bytes.Contains(row[i], []byte(`"=>`)))
+			return i < len(row) && row[i] != nil && (isTextSearch || bytes.Contains(row[i], []byte(`"=>`)))
 		}
 		if !slices.Contains(*m, name) && slices.ContainsFunc(r.Rows, misordered) {
 			*m = append(*m, name)

@@ -108,6 +108,13 @@ func (b *Builder) resolveAggregate(e *tree.Func, name string, args []scalar.Expr
 		own.Params, own.Partial, own.Final, own.Returns = typesOf(args), nil, "", func([]*types.Type) *types.Type { return args[0].Type() }
 		return &own, own.Params, args[0].Type(), nil
 	}
+	if err == nil && (name == "min" || name == "max") && !b.cockroach() {
+		if b.ordersAsPostgres(result) {
+			f = builtins.PostgresExtreme(f)
+		} else if t := args[0].Type(); t.OID == types.OIDBPChar { // its width decides the padding
+			result = t.WithoutDomain()
+		}
+	}
 	if b.nullDecides(err, args) {
 		if f, params, result, err := builtins.ResolveAggregate(name, slices.Repeat([]*types.Type{types.IntType}, len(args))); err == nil {
 			return f, params, result, nil

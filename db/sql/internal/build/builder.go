@@ -116,10 +116,11 @@ type Builder struct {
 	written   []catalog.ID // the tables of the mutations that are built so far
 	top       []*cte       // mutations in FROM, which run before everything else
 
-	overloads map[catalog.ID][]*scalar.Overload // see routineOverload and checkDomains
-	inStored  bool                              // an expression of a descriptor is being built
-	lastTable *catalog.Table                    // see noteTable
-	internal  bool                              // the statement names a table by its ID, as those of schema changes do
+	overloads  map[catalog.ID][]*scalar.Overload // see routineOverload and checkDomains
+	inKeyOrder bool                              // comparisons order values as an index does, in either dialect
+	inStored   bool                              // an expression of a descriptor is being built
+	lastTable  *catalog.Table                    // see noteTable
+	internal   bool                              // the statement names a table by its ID, as those of schema changes do
 
 	locks   *plan.LockRows // collects the locks of the SELECT that is being built; nil if it takes none
 	inlined *tree.Select   // see lockedItem
@@ -203,6 +204,7 @@ func (b *Builder) Statement(s tree.Statement) (*Root, error) {
 	if b.err != nil {
 		return nil, b.err
 	}
+	b.nameResults(r)
 	r.Rel = b.buffers(b.top, r.Rel)
 	r.Rel = b.f.Project(r.Rel, memo.SetOf(r.Cols...).Union(orderCols(r.Order)), nil)
 	r.Checks, r.Cascades, r.Versions, r.Mutation = b.checks, b.cascades, b.versions, b.mutates

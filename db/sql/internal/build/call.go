@@ -18,7 +18,7 @@ func (b *Builder) function(pos int, name string, args ...scalar.Expr) scalar.Exp
 	if b.err != nil {
 		return memo.Null(types.UnknownType)
 	}
-	args = b.applyExplicitCollation(args)
+	args = b.charOperands(name, b.applyExplicitCollation(args))
 	e, err := builtins.NewSessionCall(b.cfg.Settings, name, args...)
 	if b.nullDecides(err, args) {
 		return memo.Null(types.UnknownType)
@@ -70,6 +70,9 @@ func typesOf(args []scalar.Expr) []*types.Type {
 
 // call builds a call of a function, an aggregate, a window function or a special form.
 func (b *Builder) call(p *place, e *tree.Func) scalar.Expr {
+	if x := b.keyOrderCall(p, e); x != nil {
+		return x
+	}
 	if x := b.userFunction(p, e); x != nil {
 		return x
 	}
@@ -121,6 +124,9 @@ func (b *Builder) call(p *place, e *tree.Func) scalar.Expr {
 		return b.setFunction(p, e, name)
 	}
 	args := b.args(p, e)
+	for i := range args {
+		args[i] = b.withName(p, args[i])
+	}
 	if e.Variadic && len(args) > 0 {
 		return b.variadic(e, name, args)
 	}
@@ -200,7 +206,11 @@ func (b *Builder) construct(p *place, e *tree.Func, name string) scalar.Expr {
 		for i := range args {
 			args[i] = b.implicit(args[i], t, e.Position())
 		}
-		return b.function(e.Position(), name, args...)
+		x := b.function(e.Position(), name, args...)
+		if call, ok := x.(*scalar.Call); ok && b.ordersAsPostgres(t) {
+			call.Overload = builtins.PostgresFurthest(name)
+		}
+		return x
 	case "assignment_cast": // (x, NULL::type): a cast that fails where a value is too long, as writing it to a column does
 		if wrong(2) {
 			return memo.Null(types.UnknownType)
@@ -218,6 +228,9 @@ func (b *Builder) construct(p *place, e *tree.Func, name string) scalar.Expr {
 			if b.err == nil && !b.cfg.Settings.Postgres { // CockroachDB's looks at the value: NULL is of no known type
 				name := &scalar.Const{Value: types.String(x.Type().Short()), Typ: types.StringType}
 				return &scalar.Case{Whens: []scalar.When{{Cond: &scalar.IsNull{X: x}, Then: &scalar.Const{Value: types.String("unknown"), Typ: types.StringType}}}, Else: name, Typ: types.StringType}
+			}
+			if id := b.domainOf(e.Args[0], x); id != 0 {
+				return &scalar.Cast{X: &scalar.Const{Value: types.OID{ID: types.UserOID(id)}, Typ: types.OIDType}, Typ: types.RegTypeType}
 			}
 			if t := x.Type().WithoutDomain(); t.UserID() != 0 { // the search path may not find its name
 				return &scalar.Cast{X: &scalar.Const{Value: types.OID{ID: t.OID}, Typ: types.OIDType}, Typ: types.RegTypeType}

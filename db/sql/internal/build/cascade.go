@@ -96,10 +96,10 @@ func (c *cascade) keyChanged(b *Builder, old, now []scalar.Col) scalar.Expr {
 	return &scalar.Or{Args: changes}
 }
 
-// passesForm reports whether the action also passes on another form of an equal value in a column of
-// the parent, such as 1.00 for 1.0, or 0 for -0. CASCADE does that in PostgreSQL.
+// passesForm reports whether another form of an equal value in a column of the parent, such as 1.00 for
+// 1.0, also triggers the action. It does in PostgreSQL.
 func (c *cascade) passesForm(b *Builder, id catalog.ColumnID) bool {
-	return c.action == catalog.Cascade && !c.deleted && !b.cockroach() && !types.Exact(c.parent.Column(id).Type)
+	return !c.deleted && !b.cockroach() && !types.Exact(c.parent.Column(id).Type)
 }
 
 // values returns the child's new row after the foreign key's action. now is the parent's new key.

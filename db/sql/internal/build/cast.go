@@ -47,13 +47,22 @@ func (b *Builder) convert(p *place, e *tree.Cast, t *types.Type) scalar.Expr {
 	if s, ok := e.X.(*tree.StrLit); ok && t.Family == types.StringFamily {
 		x = &scalar.Const{Value: types.String(s.Value), Typ: types.StringType}
 	}
-	if !b.cockroach() && types.CountsTime(x.Type(), t) {
+	if t.Family == types.StringFamily {
+		x = b.withName(p, x)
+	}
+	if !b.cockroach() && (types.CountsTime(x.Type(), t) || convertsDigits(x.Type(), t) || convertsDigits(t, x.Type())) {
 		b.failf(e.Position(), sqlstate.CannotCoerce, "cannot cast type %s to %s", x.Type(), t)
 	}
 	if t.HasDomain() {
 		return b.explicit(x, t, e.Position())
 	}
 	return b.inheritCollation(b.explicit(x, t, e.Position()), x)
+}
+
+// convertsDigits reports whether a cast is between "char" and an integer type other than INT4. It would
+// convert the digits and not the code, and PostgreSQL does not have it.
+func convertsDigits(char, integer *types.Type) bool {
+	return char.OID == types.OIDChar && integer.Family == types.IntFamily && integer.Width != 32
 }
 
 // mixesLiterals reports whether an ARRAY constructor has both a string and a number.

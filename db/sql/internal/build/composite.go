@@ -110,12 +110,11 @@ func (b *Builder) isRecord(x scalar.Expr) bool {
 }
 
 // compareRecords applies PostgreSQL's rule to the result of an operator: a NULL field makes the
-// equality of two lists of values NULL, but inside a record it equals another NULL. The other operators
-// keep the rule of lists, since NULL fields sort in another place here.
+// comparison of two lists of values NULL, but inside a record it is a value like others.
 func (b *Builder) compareRecords(e scalar.Expr, operands []scalar.Expr) scalar.Expr {
 	c, ok := e.(*scalar.Compare)
 	switch {
-	case !ok || b.cockroach() || c.Left.Type().Family != types.TupleFamily || c.Op != scalar.EQ && c.Op != scalar.NE:
+	case !ok || b.cockroach() || c.Left.Type().Family != types.TupleFamily || c.Op == scalar.IsDistinctFrom || c.Op == scalar.IsNotDistinctFrom:
 		return e
 	case slices.ContainsFunc(operands, b.isRecord):
 		return builtins.CompareAsRecords(c)

@@ -329,7 +329,7 @@ func (b *Builder) route(t *catalog.Table, row []column) scalar.Expr {
 		if child.Bound.Default {
 			choice.Else = b.route(child, row)
 		} else {
-			choice.Whens = append(choice.Whens, scalar.When{Cond: b.stored(inCheck, child.Bound.Condition(), row, types.BoolType), Then: b.route(child, row)})
+			choice.Whens = append(choice.Whens, scalar.When{Cond: b.stored(inCheck, catalog.InKeyOrder(child.Bound.Condition()), row, types.BoolType), Then: b.route(child, row)})
 		}
 	}
 	if choice.Whens == nil {

@@ -25,7 +25,8 @@ func (b *Builder) enterDialect(d tree.Dialect, fixFormat bool) (leave func()) {
 	cfg, settings := *b.cfg, *b.session.Settings
 	settings.Postgres, settings.IntegerDivision = d.Postgres, d.IntegerDivision
 	cfg.Settings, cfg.NullsLast = &settings, d.Postgres
-	b.cfg = &cfg
+	inKeyOrder := b.inKeyOrder
+	b.cfg, b.inKeyOrder = &cfg, false
 
 	pin, own := scalar.Pin{Postgres: d.Postgres, IntegerDivision: d.IntegerDivision, Format: fixFormat}, b.session.Settings
 	// An enclosing text would pin what is left unpinned here.
@@ -39,7 +40,7 @@ func (b *Builder) enterDialect(d tree.Dialect, fixFormat bool) (leave func()) {
 			return pinOperation(pin, e)
 		}
 	}
-	return func() { b.cfg, b.session, b.pin, b.f.Visit = outer, session, outerPin, visit }
+	return func() { b.cfg, b.session, b.pin, b.f.Visit, b.inKeyOrder = outer, session, outerPin, visit, inKeyOrder }
 }
 
 // readsOtherSettings reports whether an operation can depend on more than the dialect.

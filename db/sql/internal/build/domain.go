@@ -7,6 +7,7 @@ import (
 	"simulacrum/db/sql/internal/memo"
 	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
 )
 
@@ -162,4 +163,15 @@ func (b *Builder) hasDomainDefault(c *catalog.Column) bool {
 	}
 	u := b.domain(c.Type)
 	return u != nil && u.Domain.HasDefault()
+}
+
+// domainOf returns the domain of x, which was built from e, or 0. Only a name and a cast have a domain:
+// the type of another expression may have kept it although the value was not checked.
+func (b *Builder) domainOf(e tree.Expr, x scalar.Expr) uint64 {
+	_, checked := x.(*scalar.Call)
+	col := memo.AsVar(x)
+	if isNode[*tree.Cast](e) && checked || isNode[*tree.ColumnRef](e) && (col == 0 || b.m.Col(col).Table != nil) {
+		return x.Type().DomainID
+	}
+	return 0
 }

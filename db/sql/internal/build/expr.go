@@ -58,9 +58,16 @@ func (b *Builder) dispatch(p *place, e tree.Expr) scalar.Expr {
 	case *tree.StrLit:
 		return b.text(e)
 	case *tree.BytesLit:
+		if !b.cockroach() && !b.inDescriptor() { // a definition in the PostgreSQL dialect stores B'...'
+			return b.expr(p, e.AsBits())
+		}
 		return &scalar.Const{Value: types.Bytes(e.Value), Typ: types.BytesType}
 	case *tree.BitLit:
-		return b.explicit(&scalar.Const{Value: types.String(e.Bits), Typ: types.StringType}, types.VarBitType, e.Position())
+		t := types.VarBitType
+		if !b.cockroach() && e.Bits != "" {
+			t = &types.Type{Family: types.BitFamily, OID: types.OIDBit, Width: int32(len(e.Bits))}
+		}
+		return b.explicit(&scalar.Const{Value: types.String(e.Bits), Typ: types.StringType}, t, e.Position())
 	case *tree.BoolLit:
 		return &scalar.Const{Value: types.Bool(e.Value), Typ: types.BoolType}
 	case *tree.NullLit:
@@ -156,10 +163,15 @@ func (b *Builder) dispatch(p *place, e tree.Expr) scalar.Expr {
 
 // operator applies an operator or comparison.
 func (b *Builder) operator(pos int, op string, args ...scalar.Expr) scalar.Expr {
+	return b.inDialectOrder(b.plainOperator(pos, op, args...))
+}
+
+// plainOperator is like operator, but a comparison orders values as an index does.
+func (b *Builder) plainOperator(pos int, op string, args ...scalar.Expr) scalar.Expr {
 	if b.err != nil {
 		return memo.Null(types.UnknownType)
 	}
-	args = b.applyExplicitCollation(args)
+	args = b.charOperands(op, b.applyExplicitCollation(args))
 	e, err := builtins.NewOperator(b.cfg.Settings, op, b.trigramOperands(op, args)...)
 	if x := b.userOperator(op, args, err == nil); x != nil {
 		return x
@@ -413,12 +425,12 @@ func (b *Builder) quantified(p *place, e *tree.Quantified) scalar.Expr {
 	}
 	// The operator is chosen for one element, and tells what both sides have to be converted to.
 	elem := &scalar.Var{Typ: a.Type().Elem}
-	r := b.operator(e.Position(), e.Op, x, b.markRecord(elem))
+	r := b.plainOperator(e.Position(), e.Op, x, b.markRecord(elem))
 	if f := r.Type().Family; f != types.BoolFamily && f != types.UnknownFamily {
 		b.failf(e.Position(), sqlstate.WrongObjectType, "op ANY/ALL (array) requires operator to yield boolean")
 	}
 	q := &scalar.Quantified{Op: op, All: e.All}
-	switch r := builtins.CompositeComparison(r).(type) {
+	switch r := b.inDialectOrder(builtins.CompositeComparison(r, !b.cockroach())).(type) {
 	case *scalar.Compare:
 		q.X, q.Array = r.Left, b.implicit(a, types.ArrayOf(r.Right.Type()), e.Position())
 	case *scalar.Call:

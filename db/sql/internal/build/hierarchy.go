@@ -175,7 +175,7 @@ func (b *Builder) pruning(t *catalog.Table, cols []column) memo.Conds {
 
 // inBounds returns the partition constraint of t for a row.
 func (b *Builder) inBounds(t *catalog.Table, row []column) scalar.Expr {
-	return b.stored(inCheck, cmp.Or(b.hierarchy().Constraint(t), "true"), row, types.BoolType)
+	return b.stored(inCheck, catalog.InKeyOrder(cmp.Or(b.hierarchy().Constraint(t), "true")), row, types.BoolType)
 }
 
 // lockTargets returns a copy of target for each member.

@@ -244,7 +244,7 @@ func (b *Builder) anyQuery(p *place, x tree.Expr, s *tree.Select, op scalar.Comp
 	if len(cols) == 1 && cols[0].unknown && l.Type().Family != types.UnknownFamily {
 		r = b.explicit(r, literalType(l.Type()), pos)
 	}
-	cmp, ok := b.operator(pos, op.String(), l, r).(*scalar.Compare)
+	cmp, ok := b.plainOperator(pos, op.String(), l, r).(*scalar.Compare)
 	if !ok {
 		if b.userOperator(op.String(), []scalar.Expr{l, r}, false) != nil {
 			b.failf(pos, sqlstate.FeatureNotSupported, "a user-defined operator with IN, ANY or ALL of a subquery is not supported")
@@ -258,6 +258,12 @@ func (b *Builder) anyQuery(p *place, x tree.Expr, s *tree.Select, op scalar.Comp
 		rel = b.f.Project(rel, memo.ColSet{}, []memo.Item{{Col: id, X: b.f.Expr(cmp.Right)}})
 	} else {
 		rel = b.f.Project(rel, memo.SetOf(id), nil)
+	}
+	if call, ok := b.inDialectOrder(cmp).(*scalar.Call); ok { // a join knows only the order of indexes
+		if cmp.Right.Type().Family == types.ArrayFamily {
+			b.failf(pos, sqlstate.FeatureNotSupported, "%s with ANY or ALL of a subquery is not supported for arrays and composite values", op)
+		}
+		return &scalar.Quantified{Op: op, All: all, Overload: call.Overload, X: cmp.Left, Array: b.arrayQuery(&query{rel: rel}, id, cmp.Right.Type())}
 	}
 	out := b.newSubquery(scalar.AnyQuery, rel, types.BoolType)
 	if all {

@@ -177,7 +177,7 @@ func nullArray(e scalar.Expr, t *types.Type) scalar.Expr {
 func (b *Builder) array(p *place, e *tree.ArrayLit) scalar.Expr {
 	items := make([]scalar.Expr, len(e.Items))
 	for i, x := range e.Items {
-		items[i] = b.expr(p, x)
+		items[i] = b.withName(p, b.expr(p, x))
 	}
 	if len(items) == 0 { // the context decides, as for a literal
 		return &scalar.Const{Value: types.String("{}"), Typ: types.UnknownType}

@@ -122,7 +122,7 @@ func (c *core) lockSelected(in memo.Rel, keys []sortKey, items []int) memo.Rel {
 	for i, k := range keys {
 		col := b.m.NewCol("sort key", k.x.Type())
 		c.made.Add(col)
-		copies, order = append(copies, memo.Item{Col: col, X: k.x}), append(order, plan.Order{Col: col, Desc: k.desc, NullsLast: k.nullsLast})
+		copies, order = append(copies, memo.Item{Col: col, X: k.x}), append(order, b.orderOn(col, k))
 		keys[i].x, items[i] = b.m.Var(col), -1
 	}
 	return b.f.Add(&memo.LockRows{Input: b.f.Project(in, in.Props().Out, copies), Order: order, Spec: b.locks})

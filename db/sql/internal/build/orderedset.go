@@ -117,7 +117,7 @@ func (b *Builder) sortsBefore(k sortKey, value, tie scalar.Expr, pos int) scalar
 	if k.desc {
 		op = ">"
 	}
-	less := b.operator(pos, op, k.x, value)
+	less := b.plainOperator(pos, op, k.x, value)
 	if c, ok := less.(*scalar.Compare); ok && c.Left.Type().Family == types.TupleFamily {
 		less = builtins.CompareAsRecords(c) // a NULL field has its place in the order
 	}
@@ -126,7 +126,7 @@ func (b *Builder) sortsBefore(k sortKey, value, tie scalar.Expr, pos int) scalar
 		first, last = last, first
 	}
 	return &scalar.Or{Args: []scalar.Expr{
-		less,
+		b.inDialectOrder(less),
 		&scalar.And{Args: []scalar.Expr{first(k.x), last(b.known(value))}},
 		&scalar.And{Args: []scalar.Expr{b.operator(pos, "IS NOT DISTINCT FROM", k.x, value), tie}},
 	}}

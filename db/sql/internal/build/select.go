@@ -288,7 +288,7 @@ func (b *Builder) selectCore(e *tree.SelectCore, s *tree.Select, outer *scope) *
 	}
 	shown := len(out.cols)
 	for i, k := range order {
-		q.order = append(q.order, plan.Order{Col: out.key(k.x, orderItems[i]), Desc: k.desc, NullsLast: k.nullsLast})
+		q.order = append(q.order, b.orderOn(out.key(k.x, orderItems[i]), k))
 		b.checkComparable("ordering", q.order[len(q.order)-1].Col)
 	}
 	var keys memo.ColSet

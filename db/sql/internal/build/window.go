@@ -252,7 +252,7 @@ func (b *Builder) sortKey(o *tree.Order, x scalar.Expr) sortKey {
 func (b *Builder) orderBy(o *tree.Order, c scalar.Col) plan.Order {
 	k := b.sortKey(o, nil)
 	b.checkComparable("ordering", c)
-	return plan.Order{Col: c, Desc: k.desc, NullsLast: k.nullsLast}
+	return b.orderOn(c, k)
 }
 
 func (b *Builder) frame(in *place, f *tree.Frame, g *windowGroup) plan.Frame {
@@ -401,7 +401,7 @@ func (c *core) overWindows(in memo.Rel) memo.Rel {
 		}
 		c.b.checkComparable("equality", w.Partition...)
 		for _, k := range g.order {
-			w.Order = append(w.Order, plan.Order{Col: m.col(k.x), Desc: k.desc, NullsLast: k.nullsLast})
+			w.Order = append(w.Order, b.orderOn(m.col(k.x), k))
 			c.b.checkComparable("ordering", w.Order[len(w.Order)-1].Col)
 		}
 		inherits := c.inheritsOrder(g)

@@ -92,7 +92,7 @@ func (v *verifier) inOrder(a, b []types.Datum) bool {
 		if (a[i] == nil) != (b[i] == nil) {
 			return (b[i] == nil) == o.NullsLast
 		}
-		if c := types.Compare(a[i], b[i]); c != 0 {
+		if c := o.Compare(a[i], b[i]); c != 0 {
 			return (c > 0) == o.Desc
 		}
 	}

@@ -18,6 +18,7 @@ func ScalarRules() []*ScalarRule {
 		{"SimplifyOr", simplifyOr},
 		{"PushNot", pushNot},
 		{"SimplifyIsNull", simplifyIsNull},
+		{"NaNIsHighest", nanIsHighest},
 		{"ConstantToTheRight", constantRight},
 		{"ColumnToTheLeft", columnLeft},
 		{"SingleValueIn", singleIn},

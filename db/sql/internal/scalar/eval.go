@@ -228,7 +228,7 @@ func CompareDatums(op CompareOp, a, b types.Datum) types.Datum {
 	}
 	if x, ok := a.(*types.Tuple); ok {
 		if y, ok := b.(*types.Tuple); ok {
-			return compareTuples(op, x, y)
+			return compareTuples(op, x, y, types.Compare)
 		}
 	}
 	return types.Bool(op.holds(types.Compare(a, b)))
@@ -251,8 +251,9 @@ func (op CompareOp) holds(c int) bool {
 	return c >= 0
 }
 
-// compareTuples compares field after field. For equality one pair that differs decides, even behind a NULL; an order is unknown from the first NULL on.
-func compareTuples(op CompareOp, a, b *types.Tuple) types.Datum {
+// compareTuples compares two rows field by field. For equality, any pair that differs decides. An
+// inequality is NULL if a NULL comes before the first such pair.
+func compareTuples(op CompareOp, a, b *types.Tuple, compare func(a, b types.Datum) int) types.Datum {
 	unknown := false
 	for i := range min(len(a.Items), len(b.Items)) {
 		eq := CompareDatums(EQ, a.Items[i], b.Items[i])
@@ -265,7 +266,7 @@ func compareTuples(op CompareOp, a, b *types.Tuple) types.Datum {
 			if op == EQ || op == NE {
 				return types.Bool(op == NE)
 			}
-			return types.Bool(op.holds(types.Compare(a.Items[i], b.Items[i])))
+			return types.Bool(op.holds(compare(a.Items[i], b.Items[i])))
 		}
 	}
 	if unknown {

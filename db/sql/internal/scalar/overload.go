@@ -35,6 +35,8 @@ type Overload struct {
 	UserDefined bool
 	// Pinned is set for a result of Pin.Call.
 	Pinned bool
+	// Inequality is set for the calls that InPostgresOrder returns.
+	Inequality *CompareOp
 	// Instance identifies an overload that is rebuilt for each call, and is "" for others.
 	Instance string
 	// Eval computes the result. Arguments are not NULL unless NullArgs is set.

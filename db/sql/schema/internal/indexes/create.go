@@ -149,7 +149,7 @@ func elementColumn(e *ddl.Statement, t *catalog.Table, c *tree.IndexElem) (*cata
 	if err != nil {
 		return nil, err
 	}
-	typ = cols[0]
+	typ = cols[0].WithoutDomain()
 	name := expressionColumn
 	for n := 1; t.ColumnNamed(name) != nil; n++ {
 		name = fmt.Sprintf("%s_%d", expressionColumn, n)

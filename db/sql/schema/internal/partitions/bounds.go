@@ -13,6 +13,7 @@ import (
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/schema/internal/ddl"
+	"simulacrum/db/sql/schema/internal/indexes"
 	"simulacrum/db/sql/schema/internal/lookup"
 	"simulacrum/db/sql/schema/internal/sqltext"
 	"simulacrum/db/sql/schema/internal/tabledesc"
@@ -62,6 +63,11 @@ func partitionKey(e *ddl.Statement, t *catalog.Table, by *tree.PartitionBy) (*ca
 		case !row.Keyable(typ) || key.Strategy == catalog.ByHash && !builtins.CanHashPartition(typ):
 			return nil, sqlstate.New(sqlstate.FeatureNotSupported, "PARTITION BY %s is not supported for type %s", key.Strategy, typ).
 				WithHint("Use an integer, text, bytea, uuid, date or timestamp.")
+		case by.Key[i].OpClass != "":
+			method := map[bool]string{false: "btree", true: "hash"}[key.Strategy == catalog.ByHash]
+			if err := indexes.CheckClass(e.Catalog, method, catalog.IndexColumn{OpClass: by.Key[i].OpClass}, typ); err != nil {
+				return nil, err
+			}
 		}
 	}
 	return key, err
@@ -73,6 +79,9 @@ func keyTypes(e *ddl.Statement, t *catalog.Table, key *catalog.PartitionKey) ([]
 		return nil, err
 	}
 	_, cols, _, err := e.Runner.Describe(q)
+	for i, t := range cols {
+		cols[i] = t.WithoutDomain()
+	}
 	return cols, err
 }
 
@@ -251,7 +260,7 @@ func DefaultPartition(c *lookup.Catalog, t *catalog.Table) *catalog.Table {
 func validatePartition(e *ddl.Statement, t *catalog.Table, isEmpty bool) error {
 	forbid := func(root *catalog.Table, condition, message string) error {
 		for _, t := range e.Catalog.Hierarchy().Tree(root) {
-			if err := validate.NoRows(e.Runner, fmt.Sprintf("SELECT 1 FROM [%d AS t] WHERE %s LIMIT 1", t.ID, condition), func(string) error {
+			if err := validate.NoRows(e.Runner, fmt.Sprintf("SELECT 1 FROM [%d AS t] WHERE %s LIMIT 1", t.ID, catalog.InKeyOrder(condition)), func(string) error {
 				return sqlstate.New(sqlstate.CheckViolation, message, t.Name)
 			}); err != nil {
 				return err

@@ -306,7 +306,9 @@ func inherit(e *ddl.Statement, parentID, childID catalog.ID, attaching bool) err
 				return err
 			}
 		}
-		updateOrigins(e, t)
+		if !attaching || t.Bound != nil { // a new table may have columns of parents that are linked later
+			updateOrigins(e, t)
+		}
 		// Only partitions inherit indexes, triggers and foreign keys.
 		if t.Bound == nil {
 			return nil

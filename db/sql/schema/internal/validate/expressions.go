@@ -22,7 +22,7 @@ func DescribeExpr(e *ddl.Statement, x tree.Expr) (*types.Type, []catalog.ID, err
 	if err != nil {
 		return nil, nil, err
 	}
-	return cols[0], uses, nil
+	return cols[0].WithoutDomain(), uses, nil
 }
 
 // DefaultType fails if the default of a parameter or domain cannot be assigned to its type.
