@@ -168,18 +168,20 @@ func (s *sharedTable) write() {
 
 // disturb changes the schema in a way that must be refused, or must leave all stored results right.
 func (s *sharedTable) disturb() {
-	switch s.IntN(4) {
-	case 0:
+	if s.chance(40) {
 		s.root.query("ALTER TYPE a.mood RENAME VALUE 'old' TO 'new'") // a view can prevent it
-	case 1: // the definer's own calls must still find the first functions
+	}
+	if s.chance(30) { // the definer's own calls must still find the first functions
 		s.root.exec(`CREATE SCHEMA c; CREATE FUNCTION c.lower(VARCHAR) RETURNS TEXT IMMUTABLE LANGUAGE sql AS $$SELECT 'x'$$`)
 		s.sessions[1].exec("SET search_path = c, a, public")
-	case 2:
+	}
+	if s.chance(40) {
 		const change = " ALTER plain TYPE TIMESTAMPTZ"
 		if s.views == nil && s.condition == "" && s.definer.query("ALTER TABLE t"+change).Code == "" {
 			s.definer.exec("ALTER TABLE source" + change)
 		}
-	case 3:
+	}
+	if s.chance(60) {
 		s.definer.exec("ALTER TABLE t ADD w TEXT ON UPDATE " + s.oneOf("'1'", "'one'"))
 		s.definer.query("ALTER TABLE t ALTER w TYPE INT8 USING w::INT8")
 	}
