@@ -14,7 +14,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 )
 
-// Go's \b matches at both ends of a word, and there is no lookaround to tell them apart. Until
+// Go's \b matches at both ends of a word, and there is no lookaround to distinguish them. Until
 // resolveWordEdges replaces them, PostgreSQL's \m and \M are empty groups with these names.
 const (
 	wordStart = `(?P<start>)`

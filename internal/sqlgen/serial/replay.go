@@ -169,7 +169,7 @@ func (r *replayer) checkPhysical(x *Txn, s *Statement, got *Result) {
 	}
 }
 
-// follow gives the reference the ValueVariables of a transaction.
+// follow sets the ValueVariables of a transaction in the reference.
 func (r *replayer) follow(x *Txn) {
 	for _, set := range switchSettings(r.settings, x.Settings) {
 		r.control(set)

@@ -50,7 +50,7 @@ const (
 // table source, which has no stored expression.
 type sharedTable struct {
 	*trial
-	// definer defines the table. What it computes from the original text of an expression is the expected result.
+	// definer defines the table. Its result for the original text of an expression is the expected one.
 	definer   *conn
 	sessions  []*conn // with definer
 	condition string  // the condition of the table's check, or ""

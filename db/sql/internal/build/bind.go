@@ -191,6 +191,9 @@ func (r *binder) visit(e scalar.Expr) scalar.Expr {
 			}
 			return e // PostgreSQL stores the value
 		}
+		if e.Typ.Family == types.EnumFamily && choosesConstant(e.X) { // as for the region of a row
+			return e
+		}
 	case *scalar.Call:
 		fmt.Fprint(&r.operations, e.Overload.Name, e.Typ, ";")
 		if e.Overload.UserDefined {
@@ -202,6 +205,18 @@ func (r *binder) visit(e scalar.Expr) scalar.Expr {
 	}
 	r.immutable = r.immutable && scalar.DeclaredVolatility(e) == scalar.Immutable
 	return e
+}
+
+// choosesConstant reports whether x is a constant, or a CASE whose results all are.
+func choosesConstant(x scalar.Expr) bool {
+	switch x := x.(type) {
+	case *scalar.Cast:
+		return x.Typ.Family == types.StringFamily && choosesConstant(x.X)
+	case *scalar.Case:
+		return (x.Else == nil || choosesConstant(x.Else)) && !slices.ContainsFunc(x.Whens, func(w scalar.When) bool { return !choosesConstant(w.Then) })
+	}
+	_, constant := x.(*scalar.Const)
+	return constant
 }
 
 // hasRelativeLiteral reports whether some literal has another value in another session.
@@ -263,7 +278,7 @@ func qualifyRelation(literal *tree.StrLit, cat catalog.Reader) *catalog.Table {
 	return t
 }
 
-// fix gives a call the routine's schema and argument types, so that no later routine fits it better.
+// fix adds the routine's schema and argument types to a call, so that no later routine fits it better.
 func (c boundCall) fix(call *tree.Func, cat catalog.Reader) {
 	if names, ok := cat.(catalog.RoutineReader); ok && len(call.Name) == 1 {
 		call.Name = []string{names.RoutineName(c.desc).Schema, call.Name[0]}

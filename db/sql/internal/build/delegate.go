@@ -335,7 +335,7 @@ func (b *Builder) route(t *catalog.Table, row []column) scalar.Expr {
 	if choice.Whens == nil {
 		return choice.Else
 	}
-	return choice
+	return b.refusingNaN(t, row, choice)
 }
 
 // raise returns an expression that fails. It is volatile so that the optimizer leaves it in place.

@@ -263,12 +263,13 @@ const (
 	inPredicate = "index predicates"
 )
 
-// stored types an expression that a descriptor keeps as text, over the table's columns.
+// stored builds an expression that a descriptor keeps as text, over the table's columns. It converts
+// the result to want, unless that is nil.
 func (b *Builder) stored(where string, text string, cols []column, want *types.Type) scalar.Expr {
 	e, err := parser.ParseExpr(text)
 	if err != nil {
 		b.failf(0, sqlstate.Internal, "the stored expression %q cannot be read: %v", text, err)
-		return memo.Null(want)
+		return memo.Null(cmp.Or(want, types.UnknownType))
 	}
 	if marked, ok := e.(*tree.InDialect); ok { // the dialect also applies to the conversion to want
 		defer b.enterDialect(marked.Dialect, true)()
@@ -278,12 +279,13 @@ func (b *Builder) stored(where string, text string, cols []column, want *types.T
 	defer b.binder.pause()()
 	had, outer, wasStored := b.err, b.ownEnums, b.inStored
 	b.ownEnums, b.inStored = nil, true
-	b.noteEnums(want)
+	b.noteEnums(cmp.Or(want, types.UnknownType))
 	for _, c := range cols {
 		b.noteEnums(b.typeOf(c.id))
 	}
 	x := b.expr(&place{s: &scope{cols: cols}, clause: where, stored: true}, e)
 	b.ownEnums, b.inStored = outer, wasStored
+	want = cmp.Or(want, x.Type())
 	switch from := x.Type(); {
 	case had != nil || b.err != nil:
 	case where != inDefault && where != inComputed:

@@ -175,7 +175,11 @@ func (b *Builder) pruning(t *catalog.Table, cols []column) memo.Conds {
 
 // inBounds returns the partition constraint of t for a row.
 func (b *Builder) inBounds(t *catalog.Table, row []column) scalar.Expr {
-	return b.stored(inCheck, catalog.InKeyOrder(cmp.Or(b.hierarchy().Constraint(t), "true")), row, types.BoolType)
+	x := b.stored(inCheck, catalog.InKeyOrder(cmp.Or(b.hierarchy().Constraint(t), "true")), row, types.BoolType)
+	for _, above := range b.hierarchy().Ancestors(t) {
+		x = b.refusingNaN(above, row, x)
+	}
+	return x
 }
 
 // lockTargets returns a copy of target for each member.

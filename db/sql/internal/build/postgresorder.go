@@ -4,6 +4,7 @@ import (
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/internal/scalar"
 	"simulacrum/db/sql/plan"
+	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
 )
@@ -37,4 +38,22 @@ func (b *Builder) keyOrderCall(p *place, e *tree.Func) scalar.Expr {
 	defer func(was bool) { b.inKeyOrder = was }(b.inKeyOrder)
 	b.inKeyOrder = true
 	return b.expr(p, e.Args[0])
+}
+
+// refusingNaN returns x, which fails in the PostgreSQL dialect if the row has NaN in the range key of t.
+// Such a row lies in the lowest partition, and PostgreSQL would put it into the highest.
+func (b *Builder) refusingNaN(t *catalog.Table, row []column, x scalar.Expr) scalar.Expr {
+	if b.cockroach() || t.PartitionKey == nil || t.PartitionKey.Strategy != catalog.ByRange {
+		return x
+	}
+	for _, text := range t.PartitionKey.Exprs {
+		key := b.stored(inComputed, text, row, nil)
+		if nan, err := types.ParseText("NaN", key.Type(), nil); err == nil && types.IsNaN(nan) {
+			isNaN := &scalar.Compare{Op: scalar.EQ, Left: key, Right: &scalar.Const{Value: nan, Typ: key.Type()}}
+			x = &scalar.Case{Typ: x.Type(), Else: x, Whens: []scalar.When{{Cond: isNaN, Then: raise(x.Type(), nil, func([]types.Datum) error {
+				return sqlstate.New(sqlstate.FeatureNotSupported, "NaN in the partition key of relation %q is not supported", t.Name)
+			})}}}
+		}
+	}
+	return x
 }
