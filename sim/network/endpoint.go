@@ -65,7 +65,9 @@ func (ep *Endpoint) died() {
 		if c.peer == nil {
 			continue
 		}
-		c.peer.out.receiverDied()
+		if c.peer.out.receiverDied(); c.peer == nil { // the answer to its dial was lost, which ends both sides
+			continue
+		}
 		c.peer.resumeKeepAlive()
 		if !ep.silent && c.state <= open {
 			n.reset(ep.node, c.peer, nil)

@@ -100,3 +100,16 @@ func TestPausedPeerAnswersKeepAlives(t *testing.T) {
 	r.run(time.Hour)
 	a.wantClosed()
 }
+
+func TestBothEndsDieWhileTheAnswerToADialIsOnTheWay(t *testing.T) {
+	for wait := time.Millisecond; wait < time.Second; wait += wait / 4 {
+		r := newRig(t, 1, network.Config{})
+		a := r.add("a", here)
+		b := r.add("b", there)
+		a.dial("b").(*network.Conn).SetTimeouts(network.Timeouts{Dial: time.Minute, Data: time.Minute})
+		r.run(wait)
+		b.machine.Kill("crash")
+		a.machine.Kill("crash") // this must not panic
+		r.run(time.Hour)
+	}
+}
