@@ -25,11 +25,9 @@ type Sensitivity struct {
 	WhyUnread string `json:"-"`
 	// Untested describes what the check could not have found, and why.
 	Untested string `json:"untested,omitempty"`
-	// Warning is set if the check passes although it may be unable to fail.
-	Warning string `json:"warning,omitempty"`
 }
 
-// String returns a sentence without the warning, or "" if s is nil or has nothing else to say.
+// String returns a sentence, or "" if s is nil or has nothing to say.
 func (s *Sensitivity) String() string {
 	switch {
 	case s == nil:
@@ -73,15 +71,4 @@ func Sensitivities(verdicts []Verdict) []string {
 		lines[i] = strings.Join(slices.Compact(checks[text]), ", ") + ": " + text
 	}
 	return lines
-}
-
-// SensitivityWarnings returns the warnings about checks that may be unable to fail.
-func SensitivityWarnings(verdicts []Verdict) []string {
-	var warnings []string
-	for _, v := range verdicts {
-		if v.Sensitivity != nil && v.Sensitivity.Warning != "" {
-			warnings = append(warnings, v.Sensitivity.Warning)
-		}
-	}
-	return warnings
 }

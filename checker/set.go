@@ -49,7 +49,7 @@ func SetDurable(h *history.History, o Options) Verdict {
 		v.Valid = Vacuous
 		v.Summary = fmt.Sprintf("%s acknowledged, %d of %d sets have a final read", plural(s.acked, "element"), finals, len(s.keys))
 	case s.unread > 0:
-		v.Summary = fmt.Sprintf("%d of %d acknowledged elements are in the final read; warning: the others were acknowledged after it began, so their loss would go unnoticed", s.acked-s.unread, s.acked)
+		v.Summary = fmt.Sprintf("%d of %d acknowledged elements are in the final read; the others were acknowledged after it began", s.acked-s.unread, s.acked)
 	default:
 		v.Summary = fmt.Sprintf("all %d acknowledged elements are in the final read, as are %d of unknown outcome and no others", s.acked, s.recovered)
 	}

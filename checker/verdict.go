@@ -117,6 +117,8 @@ type Verdict struct {
 	// Anomalies are what a violation consists of. Reports name it after the first. If a check
 	// lists none, its name implies the kind. A pass lists those that it has seen and tolerated.
 	Anomalies []Anomaly `json:"anomalies,omitempty"`
+	// Remarks say what the check has not judged, or has merely noticed. Settle applies them.
+	Remarks Remarks `json:"-"`
 	// Headline is set by a check whose purpose is to measure. A report shows it as a figure.
 	Headline *Measurement `json:"headline,omitempty"`
 	// Counts say how much the verdict rests on, in a fixed order.
@@ -197,7 +199,7 @@ func (v Verdict) Word() string {
 	return v.Valid.String()
 }
 
-// String prints a verdict for reading: the line, the counts, the explanation.
+// String returns the outcome and summary, followed by the counts, remarks and details.
 func (v Verdict) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%-9s %s: %s\n", v.Word(), v.Check, v.Summary)
@@ -214,6 +216,9 @@ func (v Verdict) String() string {
 	}
 	if v.Confirmed != "" {
 		fmt.Fprintf(&b, "          confirmed: %s\n", v.Confirmed)
+	}
+	for _, r := range v.Remarks {
+		fmt.Fprintf(&b, "          remark: %s\n", r.Text)
 	}
 	for _, d := range v.Details {
 		b.WriteString("    " + strings.ReplaceAll(d, "\n", "\n    ") + "\n")

@@ -2,6 +2,7 @@ package checker
 
 import (
 	"html"
+	"slices"
 
 	"simulacrum/checker/history"
 )
@@ -11,12 +12,16 @@ import (
 func (v *Verdict) Speak(words *history.Words) {
 	put := func(texts ...*string) {
 		for _, t := range texts {
-			*t = words.In(*t, nil)
+			*t = history.EscapeControls(words.In(*t, nil))
 		}
 	}
 	put(&v.Summary, &v.Confirmed)
 	for i := range v.Details {
 		put(&v.Details[i])
+	}
+	v.Remarks = slices.Clone(v.Remarks)
+	for i := range v.Remarks {
+		put(&v.Remarks[i].Text)
 	}
 	for i := range v.Figures {
 		f := &v.Figures[i]

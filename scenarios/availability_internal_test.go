@@ -183,6 +183,7 @@ func TestOutageOfRangeFailsRecovery(t *testing.T) {
 func TestLockWaitIsNoOutage(t *testing.T) {
 	soak.Slow(t)
 	s, err := Parse(`name = "lock"
+isolation = "upgraded"
 duration = "25s"
 topology = {ranges = 1, region = [{name = "here", zones = ["a", "b", "c"], nodes = 1, clients = 2}]}
 faults.plan = ["at T+14s split r2"]

@@ -1,6 +1,9 @@
 package scenarios
 
-import "simulacrum/internal/verdict/observed"
+import (
+	"simulacrum/checker"
+	"simulacrum/internal/verdict/observed"
+)
 
 // CheckDoc is a check that runs are judged by.
 type CheckDoc struct{ Name, Doc string }
@@ -89,6 +92,7 @@ func CheckDocs() []CheckDoc {
 		{"require", "the probes and range events of the scenario's [require] occurred often enough; if not, the run is vacuous"},
 		{"slo", "the latency and availability objectives of the scenario's [slo] are met (liveness)"},
 		{"obligations", "each written fault, invariant, objective, script and requirement was carried out; if not, the run is vacuous or unknown, or gets a warning if that happened only in part or depends on the seed"},
+		{checker.UnjudgedCheck, "nothing that bears on the verdict was left unjudged, unless its topic is waived; if not, the run is unknown"},
 		{"availability", "reports availability by time, region and operation; never fails"},
 	}
 }

@@ -1,7 +1,6 @@
 package scenarios
 
 import (
-	"cmp"
 	"fmt"
 
 	"github.com/BurntSushi/toml"
@@ -18,24 +17,41 @@ const (
 	ReadCommitted  = "read-committed"
 	RepeatableRead = "repeatable-read"
 	Serializable   = "serializable"
+	// Upgraded runs every transaction as SERIALIZABLE, whatever it requests.
+	Upgraded = "upgraded"
 )
 
 // IsolationUsage is the help text of the flag -isolation.
-const IsolationUsage = "the default isolation `level`: read-committed (as in PostgreSQL), repeatable-read or serializable; " +
-	"transactions then get the level that they request (default: the scenario's, or else all are upgraded to serializable)"
+const IsolationUsage = "the default isolation `level`: read-committed, repeatable-read or serializable; with upgraded, every transaction " +
+	"is serializable (default: the scenario's, or else read-committed in the PostgreSQL dialect, and upgraded otherwise)"
 
 // CheckIsolation returns an error unless level is a value of Scenario.Isolation.
 func CheckIsolation(level string) error {
-	_, err := kv.ParseIsolation(cmp.Or(level, Serializable))
+	if level == "" || level == Upgraded {
+		return nil
+	}
+	_, err := kv.ParseIsolation(level)
 	return err
 }
 
+// Level returns the default isolation level of the scenario's SQL, or "" if all transactions are upgraded.
+// An application in the PostgreSQL dialect gets PostgreSQL's level. A stored run states the one that it had.
+func (s *Scenario) Level() string {
+	switch {
+	case s.Isolation == Upgraded:
+		return ""
+	case s.Isolation == "" && s.Seed == 0 && s.speaksPostgres() && s.runsUserSQL():
+		return ReadCommitted
+	}
+	return s.Isolation
+}
+
 func (s *Scenario) isolationPolicy() kv.IsolationPolicy {
-	if s.Isolation == "" {
+	if s.Level() == "" {
 		// Without row locks an update to the same value writes nothing, which would hide a lost update.
 		return kv.IsolationPolicy{Honor: s.Races != nil, Upgrade: s.Races != nil}
 	}
-	level, _ := kv.ParseIsolation(s.Isolation) // it has been validated
+	level, _ := kv.ParseIsolation(s.Level()) // it has been validated
 	return kv.IsolationPolicy{Honor: true, Default: level}
 }
 
@@ -47,25 +63,23 @@ func (s *Scenario) runsUserSQL() bool {
 func (s *Scenario) validateIsolation() (toml.Key, error) {
 	// The clients of a replay in steps take turns, and the workload waits judges no results.
 	anyLevel := s.runsUserSQL() || s.Workload.Replay.Steps || s.Workload.Name == "waits"
-	if s.Isolation != "" && !anyLevel && !(s.Isolation == Serializable && s.speaksSQL()) {
+	if s.Level() != "" && !anyLevel && !(s.Isolation == Serializable && s.speaksSQL()) {
 		return toml.Key{"isolation"}, fmt.Errorf("the workload %q does not support the level %q: idle and pgbench take any, and other SQL workloads serializable", s.Workload.Name, s.Isolation)
 	}
 	return toml.Key{"isolation"}, CheckIsolation(s.Isolation)
 }
 
-const upgradeCaveat = "transactions were upgraded to SERIALIZABLE, which hides races that PostgreSQL permits: " +
-	`use -isolation read-committed, or isolation = "read-committed" in a scenario`
+const upgradeRemark = "transactions were upgraded to SERIALIZABLE, which hides races that PostgreSQL permits"
 
 // judgeIsolation returns the verdicts that exist only where isolation levels are tested.
 func (x *run) judgeIsolation(r *Result) (all []checker.Verdict) {
 	if x.races != nil {
 		r.weak, r.restarts = x.programs.Weak, x.programs.Restarts
 		r.races = x.races
-		v, caveats, goals := x.races.Judge(r.Cut)
+		v, goals := x.races.Judge(r.Cut)
 		if x.opt.Outside == nil && !r.Cut {
 			x.races.RequireEvidence(&v)
 		}
-		r.caveats = append(r.caveats, caveats...)
 		r.goals = append(r.goals, goals...)
 		all = append(all, v)
 	}

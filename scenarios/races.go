@@ -67,7 +67,7 @@ func (s *Scenario) validateRaces() (toml.Key, error) {
 
 // tracksRaces reports whether a run looks for races. It is off by default, because it keeps every
 // version of every row.
-func (s *Scenario) tracksRaces() bool { return s.Races != nil || s.Isolation != "" && s.runsUserSQL() }
+func (s *Scenario) tracksRaces() bool { return s.Races != nil || s.Level() != "" && s.runsUserSQL() }
 
 // CheckRaces is the name of the verdict on an application's races.
 const CheckRaces = racesearch.Check
@@ -158,7 +158,7 @@ func (r reporter) annotateRaces(o *harness.Outcome) {
 
 func (r *Result) rerunSerializable() string {
 	s := r.Pin()
-	s.Isolation, s.Races = "", s.races()
+	s.Isolation, s.Races = Upgraded, s.races()
 	again, err := rerun(s, r.Seed)
 	if err != nil {
 		return "The rerun under SERIALIZABLE could not be made: " + err.Error()

@@ -56,7 +56,7 @@ func runForReport(t *testing.T, s *Scenario) (*runs.Result, string) {
 	o := res.Outcome()
 	reporter{res}.Annotate(o)
 	out := harness.Summarize(runs.Request{}, o)
-	text := strings.Join(out.Caveats, "\n")
+	text := strings.Join(slices.Concat(out.Caveats, out.Remarks), "\n")
 	for _, v := range out.Verdicts {
 		if v.Exit() != runs.ExitOK {
 			text += fmt.Sprintf("%s: %s\n%s\n", v.Check, v.Summary, strings.Join(v.Details, "\n"))
@@ -82,16 +82,20 @@ func TestRaceSearch(t *testing.T) {
 		want               []string // nil: nothing is reported
 	}{
 		{"no search", level, block(read + write), runs.ExitOK, nil},
-		{"upgraded", "", block(read + write), runs.ExitOK, []string{"upgraded to SERIALIZABLE", "-isolation read-committed"}},
+		{"upgraded", "isolation = 'upgraded'", block(slowRead + write), runs.ExitOK, []string{"upgraded to SERIALIZABLE"}},
+		{"default level", "", block(slowRead + write), runs.ExitSafety, []string{"lost update"}},
+		{"stored level", "seed = 1", block(slowRead + write), runs.ExitOK, []string{"upgraded to SERIALIZABLE"}},
+		{"dialect of a session", "dialect = 'cockroachdb'", "SET dialect = postgresql;\n" + block(read+write), runs.ExitUnknown, []string{"-waive upgraded-isolation"}},
 		{"by chance", level, block(slowRead + write), runs.ExitSafety, []string{"lost update"}},
-		{"autocommit by chance", level, slowRead + write, runs.ExitOK, []string{"possible lost update"}},
+		{"autocommit by chance", level, slowRead + write, runs.ExitUnknown, []string{"possible lost update"}},
 		{"lost update", search, block(read + write), runs.ExitSafety,
 			[]string{"c1 read the column n, c2 changed it", "c2  UPDATE t SET n = 1 + 1", "c1  UPDATE t SET n = 1 + 1", "the failure disappears"}},
 		{"autocommit", search, read + write, runs.ExitSafety, []string{"lost update", "remains under SERIALIZABLE"}},
-		{"autocommit, upgraded", strings.TrimPrefix(search, level), read + write, runs.ExitSafety, []string{"lost update"}},
+		{"autocommit, upgraded", strings.Replace(search, ReadCommitted, Upgraded, 1), read + write, runs.ExitSafety, []string{"lost update"}},
 		{"accepted", search + "accept = ['lost update.*UPDATE t']", block(read + write), runs.ExitOK, nil},
 		{"subquery on another row", level, block("UPDATE t SET n = (SELECT n + 1 FROM t WHERE id = 1) WHERE id = 0;\n\\sleep 300 ms\n"), runs.ExitOK, nil},
-		{"last writer wins", search, block(read + "\\set m :client_id + 5\nUPDATE t SET n = :m WHERE id = 0;\n"), runs.ExitOK, []string{"unjudged overlap", "the last writer wins"}},
+		{"last writer wins", search, block(read + "\\set m :client_id + 5\nUPDATE t SET n = :m WHERE id = 0;\n"), runs.ExitUnknown, []string{"unjudged overlap", "the last writer wins"}},
+		{"waived", "waive = ['overlap']\n" + search, block(read + "\\set m :client_id + 5\nUPDATE t SET n = :m WHERE id = 0;\n"), runs.ExitOK, []string{"waived overlap"}},
 		{"version", search, block("SELECT n, other FROM t WHERE id = 0 \\gset\nUPDATE t SET n = :n + 1, other = :other + 1 WHERE id = 0 AND other = :other;\n"), runs.ExitOK, nil},
 		{"unread column", search, block(read + "UPDATE t SET other = :client_id WHERE id = 0;\n"), runs.ExitOK, nil},
 		{"unread column of a view", search, block("SELECT other FROM v WHERE id = 0;\nUPDATE t SET n = :client_id + 5, other = other + 1 WHERE id = 0;\n"), runs.ExitOK, nil},

@@ -50,13 +50,10 @@ func (r reporter) Summarize(out *runs.Result) {
 		out.Parameters.ClocksExceeded = r.Skewed
 	}
 	out.Sketch = r.raceSketch(out.Verdicts)
-	out.Caveats = append(out.Caveats, r.caveats...)
 	out.Goals = append(out.Goals, r.goals...)
 	out.Doubts = append(out.Doubts, r.races.Doubts()...)
-	out.Warnings = append(out.Warnings, r.caveats...)
 	if caveat := r.untestedFaults(out.Exposures); caveat != "" {
-		out.Caveats = append(out.Caveats, caveat)
-		out.Warnings = append(out.Warnings, caveat)
+		out.ShowRemarks(checker.Remarks{{Topic: checker.NotReached, Text: caveat}}, nil)
 	}
 	for _, c := range r.Costs() {
 		out.Messages = append(out.Messages, report.Cost(c))

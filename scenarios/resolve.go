@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -114,6 +115,8 @@ func (s *Scenario) Resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 // resolve is Resolve for a complete and valid scenario.
 func (s *Scenario) resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (*Resolved, error) {
 	written := s
+	s = new(*s)
+	s.Isolation = cmp.Or(s.Level(), s.Isolation) // the stored run must state it
 	c := s.Spec().Resolve(seed, namespace)
 	s = FromSpec(c.Scenario)
 	if s.SLO != nil { // objectives are shares of the whole duration

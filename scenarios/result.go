@@ -64,7 +64,6 @@ type Result struct {
 	differ      uint64            // the event in which replicas were found to differ; 0: they were not
 
 	races         *racesearch.Search // nil unless the scenario tracks races
-	caveats       []string           // see Caveats
 	goals         []runs.EventCount  // what some run of a sweep must have
 	weak          bool               // some transaction ran below SERIALIZABLE
 	attribution   string             // whether each build of a failed upgrade fails alone
@@ -163,9 +162,11 @@ func (x *run) judgePrefix(r *Result) []checker.Verdict {
 func (x *run) judgePrograms(r *Result) checker.Verdict {
 	v, h, moments := x.programs.Judge(r.Skewed)
 	if x.programs.Upgraded && x.Scenario.runsUserSQL() {
-		if r.caveats = append(r.caveats, upgradeCaveat); v.Valid == checker.OK {
-			v.Summary += "; " + upgradeCaveat
+		topic := checker.UpgradedIsolation // a session has chosen the dialect, which the cluster could not know
+		if x.Scenario.speaksPostgres() {
+			topic = checker.Detail // the scenario asks for it
 		}
+		v.Remarks.Add(topic, upgradeRemark)
 	}
 	if len(r.outcome.History.Ops) == 0 {
 		r.History, r.outcome.History, r.outcome.Moments = h, h, moments
@@ -359,8 +360,5 @@ func (x *run) domiciled() []checker.Verdict {
 	return []checker.Verdict{domiciling.Check(x.cluster.Nodes(), x.Topology.Nodes)}
 }
 
-// Caveats returns what a passing run has not tested, and the races that did not fail it.
-func (r *Result) Caveats() []string { return r.caveats }
-
-// AddCaveats adds to what Caveats returns, and to the warnings of the report.
-func (r *Result) AddCaveats(caveats ...string) { r.caveats = append(r.caveats, caveats...) }
+// Remarks returns the remarks of the run, besides those of its verdicts.
+func (r *Result) Remarks() checker.Remarks { return r.outcome.Remarks.With(r.Verdicts...) }

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/internal/sqlgen/repro"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/spec"
@@ -33,8 +34,8 @@ type Scenario struct {
 	// Dialect is the SQL dialect of outside programs, pgbench scripts and invariants: "postgresql" or
 	// "cockroachdb". The default is "postgresql" for the workload pgbench, and otherwise "cockroachdb".
 	Dialect string `toml:"dialect,omitempty"`
-	// Isolation is the default level of the same SQL: ReadCommitted, RepeatableRead or Serializable.
-	// If it is empty, every transaction is upgraded to SERIALIZABLE, whatever level it requests.
+	// Isolation is the default level of the same SQL: ReadCommitted, RepeatableRead, Serializable or
+	// Upgraded. Level says what the empty string means.
 	Isolation string `toml:"isolation,omitempty"`
 	// Epoch is the wall time at T+0, in seconds since 1970. Zero selects 2026-01-01.
 	Epoch int64 `toml:"epoch,omitzero"`
@@ -61,6 +62,8 @@ type Scenario struct {
 	// Origin is set in the file of a stored run.
 	Origin *spec.Origin `toml:"origin,omitempty"`
 
+	// Waive is that of spec.Scenario.
+	Waive checker.Waivers `toml:"waive,omitempty"`
 	// Warnings are those of spec.Scenario.
 	Warnings []string `toml:"-"`
 

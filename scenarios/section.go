@@ -77,7 +77,7 @@ func (s *Scenario) Spec() *spec.Scenario {
 		Name: s.Name, Doc: s.Doc, Seed: s.Seed, Duration: s.Duration, Settle: s.Settle,
 		Topology: spec.Topology{Regions: s.Topology.Regions}, Checks: spec.Checks{Liveness: s.Checks.Liveness},
 		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO, Require: s.Require, Hardware: s.Hardware,
-		Vary: s.Vary.Variation, Sections: sections, Warnings: s.Warnings, Origin: s.Origin,
+		Vary: s.Vary.Variation, Sections: sections, Waive: s.Waive, Warnings: s.Warnings, Origin: s.Origin,
 	}
 }
 
@@ -95,7 +95,7 @@ func FromSpec(s *spec.Scenario) *Scenario {
 		Checks: Checks{Liveness: s.Checks.Liveness, Placement: c.Placement, Invariants: c.Invariants, Programs: c.Programs, Events: c.Events, Always: c.Always},
 		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO, Require: s.Require, Hardware: s.Hardware,
 		Pace: own.pace(), Vary: Variation{Variation: s.Vary, Pace: own.Draws.Pace, Tail: own.Draws.Tail, Start: own.Draws.Start, Layout: own.Draws.Layout},
-		Application: spec.SectionOf[harness.Application](s), Warnings: s.Warnings, Origin: s.Origin, loaded: loadedFrom(s),
+		Application: spec.SectionOf[harness.Application](s), Waive: s.Waive, Warnings: s.Warnings, Origin: s.Origin, loaded: loadedFrom(s),
 	}
 }
 

@@ -135,15 +135,16 @@ func TestOutageIsNamedByTheErrorThatOnlyItsNodeRepeats(t *testing.T) {
 // silentMonitor makes a system count as one of guest programs.
 type silentMonitor struct{}
 
-func (silentMonitor) Verdicts() []checker.Verdict        { return nil }
-func (silentMonitor) Goals() []run.EventCount            { return nil }
-func (silentMonitor) Stacks() string                     { return "" }
-func (silentMonitor) Coverage() run.Coverage             { return nil }
-func (silentMonitor) Watch(nemesis.Patterns)             {}
-func (silentMonitor) Matches(env.Probe) int64            { return 0 }
-func (silentMonitor) Conclude(*harness.Outcome) []string { return nil }
-func (silentMonitor) Doubts() []run.Doubt                { return nil }
-func (silentMonitor) MissingNode() string                { return "" }
+func (silentMonitor) Verdicts() []checker.Verdict { return nil }
+func (silentMonitor) Goals() []run.EventCount     { return nil }
+func (silentMonitor) Stacks() string              { return "" }
+func (silentMonitor) Coverage() run.Coverage      { return nil }
+func (silentMonitor) Watch(nemesis.Patterns)      {}
+func (silentMonitor) Matches(env.Probe) int64     { return 0 }
+func (silentMonitor) Conclude(*harness.Outcome)   {}
+func (silentMonitor) UnknownReply() string        { return "" }
+func (silentMonitor) Doubts() []run.Doubt         { return nil }
+func (silentMonitor) MissingNode() string         { return "" }
 
 func TestOutageIsNamedByDamageBeforeErrors(t *testing.T) {
 	lagging := func(_ env.Task, _ *Client, node string) ([]ReplicaState, error) {

@@ -14,10 +14,9 @@ import (
 )
 
 // judgeDeaths reports the processes that ended themselves although no fault explains it. They are
-// restarted, so the history may show nothing. The other reasons become warnings, except for errors
+// restarted, so the history may show nothing. The other reasons become remarks, except for errors
 // of the disk. Guest programs have rules of their own, in package program.
 func (d *deployment) judgeDeaths(o *harness.Outcome) []checker.Verdict {
-	d.warnings = nil
 	if d.monitor != nil {
 		return nil
 	}
@@ -31,8 +30,8 @@ func (d *deployment) judgeDeaths(o *harness.Outcome) []checker.Verdict {
 				v.Summary, v.Event = "a process exited, and no fault explains it: "+exit.Machine+": "+reason, exit.Event
 				v.Details = []string{exit.Machine + " at " + exit.At.String() + ": " + exit.Reason}
 			}
-		case !strings.Contains(reason, syscall.EIO.Error()) && d.warnings == nil:
-			d.warnings = []string{"a process ended itself after a fault: " + reason + "; panic instead if that is a bug"}
+		case !strings.Contains(reason, syscall.EIO.Error()):
+			o.Remarks.Add(checker.Detail, "a process ended itself after a fault: "+reason+"; panic instead if that is a bug")
 		}
 	}
 	if len(v.Details) == 0 {

@@ -138,8 +138,7 @@ type deployment struct {
 	outcome *harness.Outcome // nil until Judge
 
 	testsCheck bool     // see System.testsCheck
-	warnings   []string // of judgeDeaths and the monitor
-	caveats    []string // of System.Configure
+	changes    []string // of System.Configure
 }
 
 // builder returns the harness.Setup.Build of a request.
@@ -167,7 +166,7 @@ func (s *System) deploy(r *harness.Run, newWorld func(world.Config) *world.World
 		d.addOperator()
 	}
 	if s.Configure != nil {
-		d.caveats = s.Configure(d.world, r.Scenario)
+		d.changes = s.Configure(d.world, r.Scenario)
 	}
 	if s.Monitor != nil {
 		d.monitor = s.Monitor(d.world)
@@ -234,15 +233,16 @@ func (d *deployment) Work() {
 // Drive implements harness.Driver.
 func (d *deployment) Drive(to sim.Time) { d.run.Step(to) }
 
-// doubtLiveness makes a lack of progress unknown if the scenario has kept a node from starting.
+// doubtLiveness makes a lack of progress unknown if the scenario has kept a node from starting, or
+// does not say which replies are successes.
 func (d *deployment) doubtLiveness(o *harness.Outcome, verdicts []checker.Verdict) {
-	m := d.monitor
-	if m == nil || m.MissingNode() == "" {
+	doubt := cmp.Or(d.monitor.MissingNode(), d.monitor.UnknownReply())
+	if doubt == "" {
 		return
 	}
 	for i, v := range verdicts {
 		if v.Valid == checker.Violation && slices.Contains(o.Setup.LivenessChecks, v.Check) {
-			verdicts[i] = checker.Verdict{Check: v.Check, Valid: checker.Unknown, Summary: m.MissingNode() + ", which may explain this: " + v.Summary}
+			verdicts[i] = checker.Verdict{Check: v.Check, Valid: checker.Unknown, Summary: doubt + ", which may explain this: " + v.Summary}
 		}
 	}
 }
@@ -254,6 +254,7 @@ func (d *deployment) Judge(o *harness.Outcome) []checker.Verdict {
 	verdicts := append(d.judgeHistory(o), d.judgeDeaths(o)...)
 	if d.operator != nil {
 		verdicts = append(verdicts, d.operator.verdicts()...)
+		o.Remarks.Merge(d.operator.remarks()...)
 	}
 	for i := range verdicts {
 		if v := &verdicts[i]; isDivergence(*v) {
@@ -263,7 +264,8 @@ func (d *deployment) Judge(o *harness.Outcome) []checker.Verdict {
 	if d.monitor == nil {
 		return verdicts
 	}
-	d.warnings = append(d.warnings, d.monitor.Conclude(o)...)
+	o.Remarks.Add(checker.Detail, d.changes...)
+	d.monitor.Conclude(o)
 	d.doubtLiveness(o, verdicts)
 	for i := range verdicts {
 		if v := &verdicts[i]; v.Valid == checker.Violation && slices.Contains(o.Setup.LivenessChecks, v.Check) {
@@ -344,8 +346,6 @@ func (d *deployment) Explain(*harness.Outcome) error { return nil }
 // Summarize implements harness.Reporter.
 func (d *deployment) Summarize(out *run.Result) {
 	out.NoCoverage = true // a runner that also has the database lists its rules in the catalog
-	out.Warnings = slices.Concat(out.Warnings, d.warnings, d.caveats)
-	out.Caveats = slices.Concat(out.Caveats, d.warnings, d.caveats)
 	if d.monitor != nil {
 		out.Doubts = append(out.Doubts, d.monitor.Doubts()...)
 		out.Goals, out.Coverage = d.monitor.Goals(), d.monitor.Coverage()

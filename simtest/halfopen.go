@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
 )
@@ -13,7 +14,7 @@ import (
 // but not the two hours of Linux.
 const maxKeepAliveWait = 2 * time.Minute
 
-const keepAliveWarning = "a replica caught up later than the liveness bound, after a TCP keep-alive had ended a half-open connection"
+const keepAliveRemark = "a replica caught up later than the liveness bound, after a TCP keep-alive had ended a half-open connection"
 
 // retryAfterKeepAlives repeats a check that has failed with lag, while half-open connections can explain
 // that. Such a connection is the remainder of a fault, so the liveness bound starts again when a
@@ -30,7 +31,7 @@ func (r *replicaCheck) retryAfterKeepAlives(t env.Task, check func() error, lag 
 		lastEnded, pending := target.Network().HalfOpen(deadline)
 		withinBound := lastEnded != 0 && now <= min(lastEnded, deadline).Add(run.Liveness)
 		if !isLag(err) && withinBound {
-			r.warnings = append(r.warnings, keepAliveWarning)
+			r.remarks.Add(checker.Detail, keepAliveRemark)
 			r.excused = fmt.Sprintf("; a lag until %.1f s after healing is excused, because a keep-alive had to end a half-open connection (%v)",
 				(time.Duration(now) - run.Healed).Seconds(), lag)
 			return err

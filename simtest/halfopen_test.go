@@ -50,7 +50,7 @@ func TestCatchUpAwaitsKeepAlives(t *testing.T) {
 				return nil
 			}
 			r := expectVerdict(t, s, c.exit, "position")
-			if warned := strings.Contains(fmt.Sprint(r), keepAliveWarning); warned != (c.exit == run.ExitOK) {
+			if warned := strings.Contains(fmt.Sprint(r), keepAliveRemark); warned != (c.exit == run.ExitOK) {
 				t.Errorf("warned of keep-alives: %t", warned)
 			}
 			if c.exit == run.ExitOK {

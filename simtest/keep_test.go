@@ -119,6 +119,7 @@ func TestKeptRunsStopAfterTheViolation(t *testing.T) {
 // expectsEnd makes the check of a system fail on every truncated history.
 func expectsEnd(s *System) *System {
 	check := s.Check
+	s.CheckOnce = true
 	s.Check = func(h *history.History) []checker.Verdict {
 		if h.Truncated {
 			return []checker.Verdict{{Check: "values", Valid: checker.Violation, Summary: "a value is corrupt"}}

@@ -97,7 +97,7 @@ func TestExitWithoutFaultIsAViolation(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if text := explain(r) + strings.Join(r.Caveats, "\n"); r.Exit != want || !strings.Contains(text, "index out of order") {
+		if text := explain(r) + strings.Join(r.Remarks, "\n"); r.Exit != want || !strings.Contains(text, "index out of order") {
 			t.Errorf("plan [%s]: exit %d, want %d: %s", plan, r.Exit, want, text)
 		}
 	}

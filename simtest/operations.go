@@ -416,7 +416,7 @@ func (p *operatorProcess) counts() (all []checker.Count) {
 	return all
 }
 
-// summarize adds the operator's goals and warnings to a result. Faults excuse any single failure, so
+// summarize adds the operator's goals to a result. Faults excuse any single failure, so
 // only a sweep can show that a request is misspelled.
 func (p *operatorProcess) summarize(out *run.Result) {
 	for _, op := range p.Operations {
@@ -427,17 +427,17 @@ func (p *operatorProcess) summarize(out *run.Result) {
 			out.Goals = append(out.Goals, run.EventCount{Check: operationsCheck, Kind: "a " + op.Name + " before any other fault", Count: min(1, p.transfers.judged)})
 		}
 	}
-	var warnings []string
+}
+
+// remarks returns what the final checks have left out.
+func (p *operatorProcess) remarks() (all checker.Remarks) {
 	for _, c := range p.changes {
 		if p.finished {
-			warnings = append(warnings, c.op.Name+" never succeeded, so its node was left out of the final checks: see operator.log")
+			all.Add(checker.NotReached, c.op.Name+" never succeeded, so its node was left out of the final checks: see operator.log")
 		}
 	}
 	if p.replicas != nil {
-		warnings = append(warnings, p.replicas.warnings...)
+		all.Merge(p.replicas.remarks...)
 	}
-	slices.Sort(warnings)
-	warnings = slices.Compact(warnings)
-	out.Warnings = append(out.Warnings, warnings...)
-	out.Caveats = append(out.Caveats, warnings...)
+	return all
 }

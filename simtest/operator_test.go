@@ -62,7 +62,7 @@ func TestReplicaChecks(t *testing.T) {
 	}{
 		{name: "equal", n3: usual, text: "equal digests at 3 positions"},
 		{name: "diverged", n3: states{{Position: 9, Digest: "x"}, {Position: 5, Digest: "y"}}, exit: run.ExitSafety, text: "first at position 5"},
-		{name: "other epoch", n3: states{{Position: 9, Epoch: "1", Digest: "x"}}, text: "3 members reached"},
+		{name: "other epoch", n3: states{{Position: 9, Epoch: "1", Digest: "x"}}, exit: run.ExitUnknown, text: "were not all compared"},
 		{name: "lagging", n3: usual[1:], exit: run.ExitLiveness, text: "n3 is at position 5"},
 		{name: "silent", exit: run.ExitLiveness, text: "does not report"},
 		{name: "removed", plan: "at T+1s decommission n3", text: "2 members reached"},

@@ -71,6 +71,9 @@ func (d *deployment) checkLiveness(o *harness.Outcome) checker.Verdict {
 		end = d.clientsEnd
 	}
 	v := checker.LivenessByKind(d.clientHistory(o), d.recoveryStart(), int64(o.Liveness), int64(end))
+	if starved, ok := d.checkBeforeFaults(o); v.Valid != checker.Violation && ok {
+		return starved
+	}
 	if late := d.calmFrom - o.Healed; late > 0 && v.Valid == checker.OK {
 		v.Summary += fmt.Sprintf("; the %v before that are excused, because the operator's requests had to drain", late.Round(time.Millisecond))
 	}
@@ -159,4 +162,19 @@ func unprovenKeys(h *history.History, healed int64) []string {
 		}
 	}
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(seen)), func(key string) bool { return seen[key].read && seen[key].written })
+}
+
+// checkBeforeFaults returns a violation if the system has answered nothing for longer than the liveness
+// bound between its first answer and the first fault.
+func (d *deployment) checkBeforeFaults(o *harness.Outcome) (_ checker.Verdict, violated bool) {
+	end := int64(o.Healed)
+	for _, f := range o.StartedFaults() {
+		end = min(end, int64(f.Start))
+	}
+	h := checker.Prefix(d.clientHistory(o), end)
+	started := checker.FirstAnswer(h, nil)
+	h.Ops = slices.DeleteFunc(h.Ops, func(op history.Op) bool { return op.Call < started })
+	length, from := checker.Silence(h, func(string) bool { return true })
+	summary := fmt.Sprintf("no request was answered for %v from %s, without any fault; the bound is %v", time.Duration(length).Round(time.Millisecond), sim.Time(from), o.Liveness)
+	return checker.Verdict{Check: "liveness", Valid: checker.Violation, Summary: summary, Since: from, Until: from + length}, length > int64(o.Liveness)
 }

@@ -67,7 +67,7 @@ func (v revision) system() *System {
 		}
 		return nil
 	}
-	s.Check = v.check
+	s.Check, s.CheckOnce = v.check, true
 	return s
 }
 

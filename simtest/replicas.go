@@ -31,7 +31,7 @@ type replicaCheck struct {
 	checked  int    // members that had to catch up
 	read     int    // members whose final reads succeeded
 	excused  string // describes a lag beyond the bound, for the verdict
-	warnings []string
+	remarks  checker.Remarks
 }
 
 // poll is the result of one call of Replicas.State.
@@ -130,7 +130,7 @@ func (r *replicaCheck) awaitCatchUp(t env.Task) {
 		err = r.retryAfterKeepAlives(t, check, err)
 	}
 	if errors.Is(err, errNotCompared) {
-		r.warnings = append(r.warnings, err.Error())
+		r.remarks.Add(checker.UncheckedReplica, err.Error())
 	} else {
 		r.lag, r.lagEvent = err, event
 	}
@@ -177,7 +177,7 @@ func (r *replicaCheck) readMembers(t env.Task) {
 		}
 		if err := r.operator.retry(t, func() error { return r.Read(t, r.operator.client, node) }); err != nil {
 			r.operator.logf("final read of %s: failed: %v", node, err)
-			r.warnings = append(r.warnings, "a member did not serve its final reads: see operator.log")
+			r.remarks.Add(checker.UncheckedReplica, "a member did not serve its final reads")
 		} else {
 			r.read++
 		}

@@ -39,7 +39,7 @@ func TestSensitivity(t *testing.T) {
 	}{
 		{writers(true), run.ExitOK, "% of the acknowledged writes"},
 		{writers(false), run.ExitVacuous, "needs a successful read"},
-		{blind, run.ExitOK, "accepted every corrupted history"},
+		{blind, run.ExitUnknown, "accepted every corrupted history"},
 	} {
 		q := run.Request{Scenario: c.system.Name, Seed: 1, Out: filepath.Join(t.TempDir(), "run")}
 		r, err := Systems{c.system}.Run(q)

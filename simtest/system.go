@@ -106,9 +106,9 @@ type System struct {
 	// PrepareRun is called after PreparePatterns, with the draws of the run's seed. An error is a mistake
 	// in the scenario. nil: there is nothing to prepare.
 	PrepareRun func(*harness.Setup) error
-	// Configure is called with the scenario of a run before its machines start. It returns warnings that
-	// limit what the run's result means. nil: the nodes do not depend on the scenario.
-	Configure func(*world.World, *spec.Scenario) (caveats []string)
+	// Configure is called with the scenario of a run before its machines start. It describes what
+	// it has changed, which the result shows as remarks.
+	Configure func(*world.World, *spec.Scenario) (changes []string)
 	// Inputs returns the files that runs depend on, such as programs that Prepare has built. Sweeps
 	// discard stored results when one of them changes. nil: there are none.
 	Inputs func() ([]string, error)
@@ -134,12 +134,14 @@ type Monitor interface {
 	Watch(nemesis.Patterns)
 	// Matches returns how often the probe of a watched pattern has been reached.
 	Matches(env.Probe) int64
-	// Conclude records the evidence of obligations, and returns what was excused or left undecided.
-	Conclude(*harness.Outcome) (caveats []string)
+	// Conclude records the evidence of obligations, and the remarks on what was excused or left undecided.
+	Conclude(*harness.Outcome)
 	// Doubts returns run.Result.Doubts. It is called after Conclude.
 	Doubts() []run.Doubt
 	// MissingNode explains why some node has never started, or returns "".
 	MissingNode() string
+	// UnknownReply describes a reply that the clients could not take for a success or a failure, or returns "".
+	UnknownReply() string
 }
 
 // Region is a place with some zones.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"simulacrum/checker"
+	"simulacrum/checker/history"
 )
 
 // figures gives one example of each name that was found, what is easiest to follow
@@ -39,7 +40,7 @@ func (a *analysis) figures(times map[string]int) (out []checker.Figure, first st
 		f.Caption, _, _ = strings.Cut(x.Text, "\n")
 		if x.Cycle != nil {
 			f.Caption = caption(x.Cycle)
-			f.SVG = SVG(a.h, x.Cycle)
+			f.SVG = history.EscapeControls(SVG(a.h, x.Cycle))
 			for _, e := range x.Cycle.Edges {
 				f.Edges = append(f.Edges, checker.FigureEdge{From: e.From, To: e.To, Kind: e.Kind.String(), Key: e.Key, Via: e.Via, Text: e.Text})
 			}

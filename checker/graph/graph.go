@@ -242,12 +242,11 @@ func (a *analysis) result(g *csr, c *condensed, r *Result) {
 	v := checker.Verdict{Check: a.check, Valid: checker.OK}
 	r.Anomalies = a.found
 	var fs []checker.Finding
-	var warnings []string
 	names := map[string]int{}
 	var order []string
 	for _, x := range a.found {
 		if x.Warning {
-			warnings = append(warnings, "Warning: "+x.Text)
+			v.Remarks.Add(checker.Detail, x.Text)
 			continue
 		}
 		if names[x.Name] == 0 {
@@ -276,7 +275,6 @@ func (a *analysis) result(g *csr, c *condensed, r *Result) {
 	if first != "" { // what is shown first is told first
 		v.Details = slices.Insert(slices.DeleteFunc(v.Details, func(d string) bool { return d == first }), 0, first)
 	}
-	v.Details = append(v.Details, warnings...)
 	a.decide(&v, order, g)
 	switch {
 	case v.Valid != checker.OK:

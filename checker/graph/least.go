@@ -64,6 +64,6 @@ func (o Options) untimely(h *history.History, timeless Result) Result {
 		return r
 	}
 	timeless.Timeless = true
-	timeless.Verdict.Summary += "; warning: time order was not checked for some values that no recorded transaction wrote"
+	timeless.Verdict.Remarks.Add(checker.Detail, "values that no recorded transaction wrote have no time")
 	return timeless
 }

@@ -137,7 +137,7 @@ func TestNames(t *testing.T) {
 			if c.o.CausalReverse && r.Verdict.Count("causal reverse") != 1 {
 				t.Errorf("causal reverse not counted: %s", r.Verdict)
 			}
-			if c.o.Imported && !strings.Contains(r.Verdict.String(), "Warning") {
+			if c.o.Imported && !strings.Contains(r.Verdict.String(), "remark: garbage-read") {
 				t.Errorf("no warning: %s", r.Verdict)
 			}
 		})

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -17,9 +18,34 @@ import (
 // file tells which value had that revision. A lease that is revoked may delete the keys
 // that were put under it.
 func (t *Text) readEtcdOperations() (*History, error) {
-	o := &etcdOperations{reader: newReader(Registers, true), leased: map[int64][]Action{}, values: map[revised]Value{}}
-	e := newEvents(t, true)
-	for {
+	o := newEtcdOperations()
+	if err := o.read(t); err != nil {
+		return nil, err
+	}
+	return o.finish()
+}
+
+// ReadEtcdReport reads the files of several clients as one history. open returns the text of a file.
+func ReadEtcdReport(files []string, open func(file string) (*Text, error)) (*History, error) {
+	o := newEtcdOperations()
+	for _, file := range files {
+		t, err := open(file)
+		if err == nil {
+			err = o.read(t)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
+	}
+	return o.finish()
+}
+
+func newEtcdOperations() *etcdOperations {
+	return &etcdOperations{reader: newReader(Registers, true), leased: map[int64][]Action{}, values: map[revised]Value{}, named: map[string]bool{}}
+}
+
+func (o *etcdOperations) read(t *Text) error {
+	for e := newEvents(t, true); ; {
 		f, line, err := e.next()
 		if err == nil && f != nil {
 			if err = o.operation(f); err != nil {
@@ -27,10 +53,10 @@ func (t *Text) readEtcdOperations() (*History, error) {
 			}
 		}
 		if err != nil {
-			return nil, fmt.Errorf("history %w", err)
+			return fmt.Errorf("history %w", err)
 		}
 		if f == nil {
-			return o.finish()
+			return nil
 		}
 	}
 }
@@ -38,12 +64,13 @@ func (t *Text) readEtcdOperations() (*History, error) {
 type etcdOperations struct {
 	reader
 	ops    []Op
-	keys   []string           // that are named, in order of appearance
+	named  map[string]bool    // the keys
 	leased map[int64][]Action // what was put under each lease
 	// values are those that a key had from a revision on.
-	values     map[revised]Value
-	conditions []condition
-	scans      []scan
+	values      map[revised]Value
+	conditions  []condition
+	revocations []Op
+	scans       []scan
 }
 
 type revised struct {
@@ -113,9 +140,8 @@ func (o *etcdOperations) operation(f form) error {
 	revision, _ := out.at("Revision").int()
 	if kind == "range" || kind == "txn" {
 		op.Revision = max(revision, 0)
-	} else {
-		out.at("Revision").unuse()
 	}
+	op.Etcd = o.etcdRequest(kind, in, out, op.Outcome == OK)
 	o.ops = append(o.ops, op)
 	defer o.ignoreUnused(f)
 	switch kind {
@@ -129,12 +155,7 @@ func (o *etcdOperations) operation(f form) error {
 	case "txn":
 		return o.txn(in.at("Txn"), out.at("Txn"), revision)
 	case "leaseRevoke":
-		lease, _ := in.at("LeaseRevoke", "LeaseID").int()
-		for _, put := range o.leased[lease] {
-			// Whether the key was still there nobody tells.
-			o.ops = append(o.ops, Op{ID: len(o.ops), Client: op.Client, Call: call, Return: Never,
-				Actions: []Action{{F: CAS, Key: put.Key, Expect: put.Arg, Arg: NoKey()}}})
-		}
+		o.revocations = append(o.revocations, op)
 	case "leaseGrant", "defragment", "compact":
 		o.ignored.add("requests of the type " + kind)
 	default:
@@ -183,8 +204,6 @@ func (o *etcdOperations) txn(in, out form, revision int64) error {
 		at, _ := c.at("ExpectedRevision").int()
 		if key := o.keyName(c.at("Key")); !versioned || version == 0 {
 			o.conditions = append(o.conditions, condition{op.ID, revised{key, at}})
-		} else {
-			o.ignored.add("conditions on a version")
 		}
 	}
 	results := out.at("Results").parts()
@@ -220,9 +239,7 @@ func (o *etcdOperations) txn(in, out form, revision int64) error {
 // keyName is the name of a key, which is noted.
 func (o *etcdOperations) keyName(f form) string {
 	name := o.names.of(f.text())
-	if !slices.Contains(o.keys, name) {
-		o.keys = append(o.keys, name)
-	}
+	o.named[name] = true
 	return name
 }
 
@@ -238,6 +255,9 @@ func (o *etcdOperations) valueOrHash(f form) Value {
 func (o *etcdOperations) rangeOf(in, out form, ok bool) error {
 	op := &o.ops[len(o.ops)-1]
 	start, end := in.at("Start").text(), in.at("End").text()
+	if in.at("KeysOnly").useBool() { // only Op.Etcd can say that a key has some value
+		return nil
+	}
 	var rows []Row
 	for rest := out.at("KVs").parts(); ok && len(rest) > 0; {
 		var kv form
@@ -271,15 +291,21 @@ func (o *etcdOperations) rangeOf(in, out form, ok bool) error {
 
 // finish fills in what only the whole file tells.
 func (o *etcdOperations) finish() (*History, error) {
-	slices.Sort(o.keys)
+	keys := slices.Sorted(maps.Keys(o.named))
 	for _, s := range o.scans {
 		var cover []Row
-		for _, key := range o.keys {
+		for _, key := range keys {
 			if key >= s.start && (key < s.end || s.end == "\x00") {
 				cover = append(cover, Row{Key: key, Value: NoKey()})
 			}
 		}
 		o.ops[s.op].Actions[s.action].Arg = Rows(cover...)
+	}
+	for _, op := range o.revocations { // the puts may be in a later file
+		for _, put := range o.leased[op.Etcd.Revoked] {
+			// The response does not say whether the key was still there.
+			o.ops = append(o.ops, Op{Client: op.Client, Call: op.Call, Return: Never, Actions: []Action{{F: CAS, Key: put.Key, Expect: put.Arg, Arg: NoKey()}}})
+		}
 	}
 	for _, c := range o.conditions {
 		v, known := o.values[c.revised]
@@ -290,8 +316,6 @@ func (o *etcdOperations) finish() (*History, error) {
 			op.Actions = slices.Insert(op.Actions, 0, Action{F: Read, Key: c.key, Result: v})
 		} else if known && len(op.Actions) == 1 && op.Actions[0].F == Write && op.Actions[0].Key == c.key {
 			op.Actions[0].F, op.Actions[0].Expect = CAS, v
-		} else {
-			o.ignored.add("conditions whose revision or outcome is unknown")
 		}
 	}
 	slices.SortStableFunc(o.ops, byCall)

@@ -111,6 +111,9 @@ func (t *Text) Detect() (Format, error) {
 		if bytes.HasPrefix(text, []byte("{")) && bytes.Contains(line, []byte(`"outcome"`)) && bytes.Contains(line, []byte(`"call"`)) {
 			return JSONL, nil
 		}
+		if head := inner[:min(len(inner), 4096)]; bytes.Contains(head, []byte(`"outcome"`)) && bytes.Contains(head, []byte(`"actions"`)) {
+			return "", errors.New("the operations are in an array or span several lines, but the format jsonl has one on each line; convert them with jq -c 'flatten[]' -s")
+		}
 		return JSON, nil
 	case bytes.HasPrefix(inner, []byte("{")) && bytes.HasPrefix(key, []byte(":")),
 		bytes.HasPrefix(inner, []byte(";")), bytes.HasPrefix(inner, []byte("#")),
@@ -167,6 +170,7 @@ func (t *Text) Read(f Format, shape Shape) (*History, error) {
 	h, err := t.read(f, shape)
 	if err == nil {
 		h.Warnings = append(h.Warnings, t.renamer.unused()...)
+		h.quoteNames()
 	}
 	return h, err
 }

@@ -15,12 +15,12 @@ import (
 // Behind the value an error may follow. The tabs may have become blanks on the way.
 
 // readLines reads events from lines. In a log, lines that hold none are left out;
-// otherwise they are errors.
+// otherwise they continue the error of the event before them, or are errors.
 func (t *Text) readLines(shape Shape, log bool) (*History, error) {
 	j := newJepsen(shape, false)
 	var p parser
 	j.lookLines(t, &p)
-	for found := false; ; {
+	for found, inError := false, false; ; {
 		text, line, ok, err := t.nextLine()
 		if err != nil {
 			return nil, fmt.Errorf("history %w", err)
@@ -38,7 +38,10 @@ func (t *Text) readLines(shape Shape, log bool) (*History, error) {
 			}
 			continue
 		}
-		if found = true; !is {
+		if !is && inError {
+			continue
+		}
+		if found, inError = true, v.error != nil || string(v.process.name()) == "nemesis"; !is {
 			err = errors.New("is not an event such as `3	:invoke	:read	nil`")
 		}
 		if err == nil {

@@ -400,6 +400,13 @@ func (r *reader) add(a *Action, f string, v form) (err error) {
 	}
 	a.F = Increment
 	n, ok := v.use().int()
+	if !v.isNil() && (!ok || isWord(n)) {
+		large, err := r.element(v)
+		if number, isNumber := large.Number(); err == nil && isNumber && number.IsInt() {
+			a.Arg = large
+			return nil
+		}
+	}
 	if !ok && v.isNil() && f != "add" {
 		n, ok = 1, true
 	}

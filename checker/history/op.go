@@ -217,7 +217,9 @@ type Op struct {
 	TS Timestamp
 	// Revision is the store's revision in a response of etcd, or 0. Our history files do not store it.
 	Revision int64
-	Actions  []Action
+	// Etcd is the request as etcd has recorded it, or nil.
+	Etcd    *EtcdRequest
+	Actions []Action
 	// Kind is what clients call operations of its sort, such as "new order"; empty where the actions say it.
 	Kind string
 	// Text is how the client put it, such as the statements of a transaction; empty where the actions say it all.

@@ -1,6 +1,8 @@
 package history
 
 import (
+	"cmp"
+	"math/big"
 	"strconv"
 	"strings"
 )
@@ -174,6 +176,27 @@ func (v Value) String() string {
 		b.WriteByte('}')
 		return b.String()
 	}
+}
+
+// WithList returns a list of other elements, which may be words of v.
+func (v Value) WithList(elements []int64) Value {
+	list := List(elements...)
+	if list.rest != nil && v.rest != nil && len(elements) > 0 {
+		list.rest.words = v.rest.words
+	}
+	return list
+}
+
+// Number returns the value of an integer or a fraction of any size, and otherwise zero and false.
+func (v Value) Number() (*big.Rat, bool) {
+	n, ok := v.Int()
+	if ok && v.rest != nil {
+		if text, isWord := v.rest.words.text(n); isWord {
+			number, ok := new(big.Rat).SetString(text)
+			return cmp.Or(number, new(big.Rat)), ok
+		}
+	}
+	return big.NewRat(n, 1), ok
 }
 
 // Words gives each value of a history that is no 64-bit integer an integer of its

@@ -64,8 +64,8 @@ func Check(h *history.History, o Options) ([]checker.Verdict, error) {
 		verdicts[0].Summary = "no read found a key; read the keys while their leases last"
 	}
 	if ids := ops.withoutGrant(); len(ids) > 0 && verdicts[0].Valid == checker.OK {
-		verdicts[0].Summary += fmt.Sprintf("; warning: existence and expiry were not checked for %s with keys but no acknowledged grant, such as lease %d; record each grant",
-			checker.Plural(len(ids), "lease"), ids[0])
+		verdicts[0].Remarks.Add(checker.UnjudgedOperations, fmt.Sprintf("existence and expiry were not checked for %s with keys but no acknowledged grant, such as lease %d",
+			checker.Plural(len(ids), "lease"), ids[0]))
 	}
 	return verdicts, nil
 }

@@ -45,10 +45,11 @@ func Check(h *history.History, o Options) ([]checker.Verdict, error) {
 		verdict("watch-delivery", late, watchers, "watcher", "%s received the acknowledged changes"),
 	}
 	if received, others := ops.countReceived(); others > received && verdicts[0].Valid == checker.OK {
-		verdicts[0].Summary += fmt.Sprintf("; warning: no watcher received %d of the %d acknowledged events", others, received+others)
+		verdicts[0].Remarks.Add(checker.Detail, fmt.Sprintf("no watcher received %d of the %d acknowledged events", others, received+others))
 	}
 	if skip := c.firstSkip(); skip != "" && verdicts[1].Valid == checker.OK {
-		verdicts[1].Summary = fmt.Sprintf("watchers received the %s that they asked for, in order; warning: %s", checker.Plural(events, "event"), skip)
+		verdicts[1].Summary = fmt.Sprintf("watchers received the %s that they asked for, in order", checker.Plural(events, "event"))
+		verdicts[1].Remarks.Add(checker.Detail, skip)
 	}
 	return verdicts, nil
 }

@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"math/big"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -32,22 +33,22 @@ Jepsen. It prints the verdict first, then explains the first example.
   simulate check -model list-append store/latest
   zcat history.edn.gz | simulate check -model cas-register -
 
-A FILE may also be a Jepsen store folder, a run's output folder, or - for standard
-input. It may be compressed with gzip or zstd, and encoded in UTF-8, or in UTF-16 with a
-byte-order mark. Values, keys and client names may have any type. The limits are 32 GB
-of text, and 64 MB and 100 levels of nesting in one event.
+A FILE may also be a Jepsen store folder, a report of etcd's robustness tests, a run's
+output folder, or - for standard input. It may be compressed with gzip or zstd, and
+encoded in UTF-8, or in UTF-16 with a byte-order mark. Values, keys and client names may
+have any type. A check needs up to 16 times the size of the text in memory. The limits
+are 32 GB of text, and 64 MB and 100 levels of nesting in one event.
 
 With -partial true the history may lack operations, and no model reports a violation
 that a missing operation could explain. With -partial false it is complete, which is the
-default for jsonl, plume and awdit. For other formats, by default, list-append and
-rw-register only warn of a value that no operation wrote (many make the verdict unknown),
-and the other models report it as a violation.
+default for jsonl, plume and awdit. For other formats, rw-register takes one value of a key
+that no operation wrote as its initial value, and says unknown unless that is 0.
 
 A history without invocations has the order of each client's operations, but not their
 real-time order. A model that needs real time then finds a violation or says unknown.
 
-Each field, line and flag is used or named after "ignored:". One that would be ignored
-but could change the verdict is an error. Independent objects have a :key, or values of
+-details names each field, line and flag that was ignored. One that could change the
+verdict is an error, or makes it unknown. Independent objects have a :key, or values of
 the form [key value].
 
 A history that simulate wrote can mix several kinds of keys. The default workload, for
@@ -89,7 +90,8 @@ type checked struct {
 	Outcome    string            `json:"outcome"`
 	Verdicts   []checker.Verdict `json:"verdicts"`
 	Warnings   []string          `json:"warnings,omitempty"`
-	Ignored    []string          `json:"ignored,omitempty"` // what the file contains and the model does not check
+	Remarks    []string          `json:"remarks,omitempty"`
+	Ignored    []string          `json:"ignored,omitempty"` // what the file contains that cannot change the verdict
 	Report     string            `json:"report,omitempty"`  // the page that was written
 	history    *history.History
 }
@@ -113,7 +115,10 @@ func check(console *output.Console, args []string) int {
 	for _, file := range c.files {
 		r, err := c.safely(console.In, file)
 		if err == nil && c.out != "" {
-			err = c.write(r, file)
+			if unwritten := c.write(r, file); unwritten != nil { // the verdict still counts
+				fmt.Fprintln(console.Err, "simulate:", unwritten)
+				account.Refused, r.Report = true, ""
+			}
 		}
 		if usage := (*run.UsageError)(nil); errors.As(err, &usage) {
 			fmt.Fprintln(console.Err, "simulate:", err)
@@ -139,7 +144,10 @@ func check(console *output.Console, args []string) int {
 			return console.Done(err)
 		}
 	}
-	account.Err = c.writeAnalysis(console, account.Exit())
+	if err := c.writeAnalysis(console, account.Exit()); err != nil {
+		fmt.Fprintln(console.Err, "simulate:", err)
+		account.Refused = true
+	}
 	return console.Exit(account)
 }
 
@@ -166,11 +174,11 @@ func parseCheck(args []string, stdout io.Writer) (*checking, error) {
 		c.options.Anomalies = c.options.Anomalies.And(commas(s)...)
 		return nil
 	})
-	f.Func("total", "the `sum` of all accounts of a bank (default: that of the first read of all accounts)", func(s string) (err error) {
-		if c.options.Total, err = strconv.ParseInt(s, 10, 64); err != nil {
-			return fmt.Errorf("%q is not a 64-bit integer", s)
+	f.Func("total", "the `sum` of all accounts of a bank (default: that of the first read of all accounts)", func(s string) error {
+		var ok bool
+		if c.options.Total, ok = new(big.Rat).SetString(s); !ok {
+			return fmt.Errorf("%q is not a number", s)
 		}
-		c.options.HasTotal = true
 		return nil
 	})
 	f.Func("initial", "the `value` of every register or counter before the first write, in EDN: 0, :free, \"text\" (default: absent)", func(s string) error {
@@ -180,12 +188,14 @@ func parseCheck(args []string, stdout io.Writer) (*checking, error) {
 		return nil
 	})
 	f.Func("min-read-back", fmt.Sprintf("the `percentage` of acknowledged writes that must be read back, or the verdict is unknown; 0 also accepts failed final reads (default %d)", recorded.DefaultMinReadBack), c.setMinReadBack)
+	f.BoolVar(&c.options.Duplicates, "duplicates", false, "a read of a set or of broadcast messages may have an element twice, as with delivery at least once")
+	f.Var(&c.options.Waive, "waive", checker.WaiveUsage)
 	f.BoolVar(&c.options.Skewed, "skewed", false, "the database's clocks exceeded their maximum offset, so reads may be stale")
 	f.StringVar(&c.keys, "keys", "", "check only keys that match this `pattern`, where * matches any text")
 	f.Func("rename", "comma-separated `pairs` FROM=TO that map the file's operation names to the model's; FROM=skip leaves an operation out", c.addRenaming)
 	f.IntVar(&c.options.Steps, "steps", recorded.DefaultSteps, "`limit` on the steps of the linearizability search for each 1,000 operations of a key; beyond it the verdict is unknown")
 	f.BoolVar(&c.json, "json", false, "print the verdicts as JSON, one line per file if there are several")
-	f.BoolVar(&c.verbose, "verbose", false, "print all findings, also when there are several files")
+	f.BoolVar(&c.verbose, "details", false, "print all findings, and the remarks that cannot change the verdict, also when there are several files")
 	f.StringVar(&c.out, "out", "", "write a report with pictures and certificates to this `folder`, or an analysis of all files with a subfolder for each")
 	elleFlags(f)
 	for rest := args; ; {
@@ -345,7 +355,7 @@ func (c *checking) judge(stdin io.Reader, file string) (*checked, error) {
 	if c.partial != "" {
 		o.Partial, o.Incomplete = c.partial == "true", c.partial == "true"
 	}
-	r := &checked{File: f.Path, Format: f.Format, Model: c.model.Name, Operations: len(h.Ops), Warnings: h.Warnings,
+	r := &checked{File: f.Path, Format: f.Format, Model: c.model.Name, Operations: len(h.Ops),
 		Ignored: slices.Concat(ignored, c.model.Ignored(h), c.ignoredFlags(h)), history: h}
 	if r.Verdicts, err = c.model.Judge(h, o); err != nil {
 		usage := &run.UsageError{File: f.Path, What: err.Error()}
@@ -359,6 +369,8 @@ func (c *checking) judge(stdin io.Reader, file string) (*checked, error) {
 			return nil, fmt.Errorf("%s: %s", f.Path, v.Summary)
 		}
 	}
+	remarks := checker.Remarks{}.With(r.Verdicts...)
+	r.Warnings, r.Remarks = remarks.Warnings(o.Waive), slices.Concat(h.Warnings, remarks.Details())
 	r.Exit = exitOf(checker.Worst(r.Verdicts...))
 	r.Outcome = checker.Worst(r.Verdicts...).String()
 	return r, nil

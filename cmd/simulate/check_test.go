@@ -62,6 +62,9 @@ func TestCheckLabels(t *testing.T) {
 		if l.Name == "jepsen/jepsen_counter.edn" { // it has no read
 			want = run.ExitVacuous
 		}
+		if l.Name == "jepsen/elle_rw-register.edn" { // it reads 3 after a write of 2, and nothing writes 3
+			want = run.ExitSafety
+		}
 		if code := a.run([]string{"check", "-model", l.Model, l.File}); code != want {
 			t.Errorf("%s as %s ends with %d, want %d\n%s%s", l.Name, l.Model, code, want, out, errs)
 		}

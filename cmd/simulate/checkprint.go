@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"simulacrum/checker"
+	"simulacrum/checker/history"
 	"simulacrum/simtest/cli/output"
 )
 
@@ -19,8 +20,13 @@ func printChecked(console *output.Console, r *checked, all bool) error {
 	for _, warning := range r.Warnings {
 		fmt.Fprintf(w, "  warning: %s\n", warning)
 	}
-	if len(r.Ignored) > 0 {
-		fmt.Fprintf(w, "  ignored: %s\n", strings.Join(r.Ignored, ", "))
+	if all {
+		for _, remark := range r.Remarks {
+			fmt.Fprintf(w, "  remark: %s\n", history.EscapeControls(remark))
+		}
+		if len(r.Ignored) > 0 {
+			fmt.Fprintf(w, "  ignored: %s\n", history.EscapeControls(strings.Join(r.Ignored, ", ")))
+		}
 	}
 	for _, v := range r.Verdicts {
 		fmt.Fprintf(w, "  %s: %s: %s\n", v.Check, console.Paint(exitOf(v.Valid), v.Word()), output.OneLine(v.Summary))
@@ -32,7 +38,7 @@ func printChecked(console *output.Console, r *checked, all bool) error {
 		}
 		for i, d := range v.Details {
 			if i > 0 && !all {
-				fmt.Fprintf(w, "    ... and %d more; -verbose prints all\n", len(v.Details)-i)
+				fmt.Fprintf(w, "    ... and %d more; -details prints all\n", len(v.Details)-i)
 				break
 			}
 			printDetail(w, d, all)
@@ -50,7 +56,7 @@ func printDetail(w io.Writer, text string, all bool) {
 	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
 	for i, l := range lines {
 		if i == output.MaxDetailLines && !all {
-			fmt.Fprintf(w, "    ... and %d more lines; -verbose prints all\n", len(lines)-i)
+			fmt.Fprintf(w, "    ... and %d more lines; -details prints all\n", len(lines)-i)
 			return
 		}
 		if !all {
@@ -72,9 +78,6 @@ func printLine(console *output.Console, r *checked) error {
 	for _, warning := range r.Warnings {
 		why += "; warning: " + warning
 	}
-	if len(r.Ignored) > 0 {
-		why += "; ignored: " + strings.Join(r.Ignored, ", ")
-	}
 	if r.Report != "" {
 		why += "; report: " + r.Report
 	}
@@ -83,7 +86,7 @@ func printLine(console *output.Console, r *checked) error {
 }
 
 // elleFlags are names that elle-cli gives to flags of ours.
-var elleNames = [][2]string{{"m", "model"}, {"f", "format"}, {"c", "consistency-models"}, {"a", "anomalies"}, {"d", "out"}, {"directory", "out"}, {"v", "verbose"}}
+var elleNames = [][2]string{{"m", "model"}, {"f", "format"}, {"c", "consistency-models"}, {"a", "anomalies"}, {"d", "out"}, {"directory", "out"}, {"v", "details"}, {"verbose", "details"}}
 
 // elleFlags lets the flags of elle-cli mean what they do there.
 func elleFlags(f *flag.FlagSet) {

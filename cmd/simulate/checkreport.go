@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"path/filepath"
-	"slices"
 
 	"simulacrum/internal/verdict/recorded"
 	"simulacrum/internal/verdict/report"
@@ -30,9 +29,13 @@ func (c *checking) command(files ...string) string {
 	if c.options.Anomalies != "" {
 		command += " -anomalies " + string(c.options.Anomalies)
 	}
-	if c.options.HasTotal {
-		command += fmt.Sprintf(" -total %d", c.options.Total)
+	if c.options.Total != nil {
+		command += " -total " + c.options.Total.RatString()
 	}
+	if c.options.Duplicates {
+		command += " -duplicates"
+	}
+	command += c.options.Waive.Flag()
 	if c.options.Initial != "" {
 		command += " -initial " + run.Quote(c.options.Initial)
 	}
@@ -62,12 +65,8 @@ func (c *checking) write(r *checked, argument string) error {
 	if err := rep.Write(dir); err != nil {
 		return unwritable(err)
 	}
-	result := harness.SummarizeRecorded(r.File, r.history, r.Verdicts)
+	result := harness.SummarizeRecorded(r.File, r.history, r.Verdicts, c.options.Waive)
 	result.Design = &run.Design{Doc: fmt.Sprintf("Checked with the model %s.", c.model.Name)}
-	result.Caveats = slices.Concat(result.Caveats, r.Warnings)
-	for _, ignored := range r.Ignored {
-		result.Caveats = append(result.Caveats, "ignored: "+ignored)
-	}
 	c.analysis.Add(result, command, dir)
 	return nil
 }

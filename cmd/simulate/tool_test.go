@@ -265,7 +265,7 @@ func TestToolNamesIgnoredSettings(t *testing.T) {
 		{`without = ["c1"]`, "-scenario FILE -until 1ms", run.ExitVacuous, "without has no effect"},
 		{`workload = { name = "pgbench", pgbench.script = [{ file = "a.sql", text = "\\if false\nSELECT 1;\n\\endif" }] }`, "-scenario FILE", run.ExitVacuous, "it sent none of its SQL"},
 		{`workload = { name = "pgbench", pgbench.script = [{ file = "a.sql", text = "SELECT 2;\n\\if false\nSELECT 1;\n\\endif" }] }`, "-scenario FILE", run.ExitOK, "partly tested: script"},
-		{"", "check -model register -", run.ExitOK, "1 of 2 operations have no invocation"},
+		{"", "check -model register -details -", run.ExitOK, "1 of 2 operations have no invocation"},
 		{`workload = { name = "mixed" }`, "-scenario FILE -seeds 1-2 -search", run.ExitOK, "no run was guided"},
 		{"", "-scenario FILE -reference none", run.ExitUsage, "-reference needs the workload"},
 		{`always = ["SELECT false"]`, "sql -scenario FILE " + script, run.ExitOK, "does not judge the scenario's invariants"},

@@ -56,7 +56,8 @@ func TestObjectives(t *testing.T) {
 			exit: run.ExitLiveness, summary: "never served", warns: "tested only the start-up"},
 		{name: "a region is cut off", keys: `faults.plan = ["at T+6s partition isolate region:us-east-2 for 6s"]`, slo: `availability = "99%"`,
 			exit: run.ExitLiveness, summary: "of the time for clients in us-east-2"},
-		{name: "a closed loop", slo: latency, summary: "from all clients", warns: "closed loop"},
+		{name: "a closed loop", slo: latency, exit: run.ExitUnknown, summary: "from all clients"},
+		{name: "a waived closed loop", keys: `waive = ["closed-loop"]`, slo: latency, summary: "from all clients", warns: "closed loop"},
 		{name: "an open loop", keys: "workload.open-loop.rate = 10", slo: latency, summary: "from all clients"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

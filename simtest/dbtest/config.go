@@ -25,8 +25,9 @@ type Config struct {
 	// SetupCluster is like Setup, for migrators that need a pgx pool or a dialer. It runs after Setup.
 	// During both, all nodes are as close as on one machine.
 	SetupCluster func(c *Cluster) error
-	// Isolation is the default level: "read-committed" as in PostgreSQL, "repeatable-read" or
-	// "serializable". If it is empty, all transactions are upgraded to serializable.
+	// Isolation is the default level: "read-committed", "repeatable-read" or "serializable". With
+	// "upgraded", every transaction is serializable. The default is "read-committed" in the PostgreSQL
+	// dialect, and otherwise "upgraded".
 	Isolation string
 	// Dialect is "postgresql", the default, or "cockroachdb".
 	Dialect string
@@ -34,6 +35,8 @@ type Config struct {
 	Always []string
 	// AcceptRaces are regular expressions for the names of harmless lost updates.
 	AcceptRaces []string
+	// Waive names the topics that may stay unjudged.
+	Waive []string
 
 	Topology Topology
 	// Knobs set tunables of the database, which "simulate -list" shows. Times are in nanoseconds.
@@ -108,7 +111,7 @@ func (cfg Config) scenario() (*scenarios.Scenario, error) {
 	s.Faults.From, s.Faults.To = 0, 0
 	s.Clocks.Spread = spec.Whole / 10 // leaves room for fault.ClockOffset
 	s.Dialect = cmp.Or(cfg.Dialect, scenarios.DialectPostgres)
-	s.Isolation, s.Always = cfg.Isolation, cfg.Always
+	s.Isolation, s.Always, s.Waive = cfg.Isolation, cfg.Always, cfg.Waive
 	// No level prevents a lost update across transactions. The table also makes an UPDATE write a row that
 	// it leaves unchanged, as the second of two lost increments does.
 	if !cfg.withoutRaces {

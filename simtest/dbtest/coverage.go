@@ -190,9 +190,6 @@ func (c *coverage) String() string {
 		}
 	}
 	for _, caveat := range c.caveats {
-		if fact, _, found := strings.Cut(caveat, "use -isolation"); found {
-			caveat = fact + "set Config.Isolation"
-		}
 		b.WriteString("\n" + caveat)
 	}
 	return b.String()

@@ -80,15 +80,6 @@ func TestCacheDoesNotChangeRandomValues(t *testing.T) {
 	})
 }
 
-func TestSummaryNamesConfigInsteadOfFlags(t *testing.T) {
-	withSuite(t, func(s *suite, run func(string) *stepper.Outcome) {
-		run("INSERT INTO a VALUES (1)")
-		if got := s.coverage.String(); !strings.HasSuffix(got, "set Config.Isolation") {
-			t.Errorf("got the summary %s", got)
-		}
-	})
-}
-
 func TestUntouchedInvariantOnlyWarns(t *testing.T) {
 	var c coverage
 	untouched := run.Obligation{Kind: "invariant", Name: "SELECT n > 0 FROM other", Evidence: alwaysjudge.Evaluations{}.Evidence()}

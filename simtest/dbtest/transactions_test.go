@@ -25,6 +25,7 @@ func TestTransactions(t *testing.T) {
 	soak.Slow(t)
 	soak.QuickChecks(t, 4)
 	cfg := dbtest.Config{
+		Isolation: "upgraded",
 		Setup: script(
 			"CREATE TABLE accounts (id int PRIMARY KEY, balance int)",
 			"CREATE TABLE transfers (id int PRIMARY KEY)",

@@ -54,7 +54,7 @@ func toySystem() *simtest.System {
 		}
 		return nil
 	}
-	return &simtest.System{Name: "toy", Knobs: []*env.Knob{knobLatency, knobStall, knobCorrupt}, Client: client, Check: check,
+	return &simtest.System{Name: "toy", Knobs: []*env.Knob{knobLatency, knobStall, knobCorrupt}, Client: client, Check: check, CheckOnce: true,
 		Node: func(env.Task, env.Env) error { return nil }}
 }
 
@@ -189,15 +189,17 @@ func TestCompareJudgesRuns(t *testing.T) {
 	}
 }
 
+const waiveClosedLoop = "waive = [\"closed-loop\"]\n"
+
 func TestCompareShowsObjectives(t *testing.T) {
 	soak.Slow(t)
 	t.Chdir(t.TempDir())
 	const slo = "[slo]\nlongest-outage = \"1s\"\n[[slo.latency]]\nshare = \"50%\"\nwithin = \"1s\"\n"
-	write(t, "a.toml", toyScenario+slo)
-	write(t, "b.toml", toyScenario+"stall = 2\n"+slo)
+	write(t, "a.toml", waiveClosedLoop+toyScenario+slo)
+	write(t, "b.toml", waiveClosedLoop+toyScenario+"stall = 2\n"+slo)
 	write(t, "c.toml", toyScenario)
 	out, _ := simulate(t, run.ExitLiveness, "compare a.toml b.toml c.toml -seeds 1-2")
-	contains(t, out, "[slo] a b c objectives met MISSED -", "warning: a.toml: the latency objective is judged on a closed loop")
+	contains(t, out, "[slo] a b c objectives met MISSED -")
 	contains(t, read(t, "simulate-out/compare-a-b-c/index.html"), `<section id="objectives">`, "MISSED")
 }
 
@@ -301,7 +303,7 @@ func TestSLO(t *testing.T) {
 		{latency + "share = \"9%\"\nregion = \"west\"", run.ExitUsage, "s.toml:18: region"},
 	} {
 		write(t, "s.toml", toyScenario+"stall = 2\n[slo]\n"+c.slo)
-		runner, q := simtest.Systems{toySystem()}, run.Request{Scenario: "s.toml", Seed: 1}
+		runner, q := simtest.Systems{toySystem()}, run.Request{Scenario: "s.toml", Seed: 1, Waive: checker.Waivers{checker.ClosedLoop.Name}}
 		if c.exit == run.ExitUsage {
 			if err := runner.Check(q); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%s: %v, want %q", c.slo, err, c.want)

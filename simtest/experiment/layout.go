@@ -12,6 +12,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"simulacrum/checker"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
@@ -212,7 +213,8 @@ func (c *Commands) openLoop(l *layout, rate int, s schedule, folder string, seed
 	if rate != 0 {
 		return &run.UsageError{File: l.Scenario, What: "-rate needs an open loop: " + usage.What}
 	}
-	l.keys, l.Rate = closed, 0
+	// The objective on latency is ours, and the warning qualifies it.
+	l.keys, l.Rate = merge(closed, table{"waive": []string(l.common.Waive.With(checker.Waivers{checker.ClosedLoop.Name}))}), 0
 	reason, _, _ := strings.Cut(usage.What, ":")
 	if closed["workload"] == nil {
 		reason = "only the database has an open loop"

@@ -54,7 +54,7 @@ func replicatedSystem() *simtest.System {
 		}
 		return nil
 	}
-	return &simtest.System{Name: "replicated", Knobs: []*env.Knob{knobReplicas, knobSharded, knobLossy}, Node: node, Client: client, Check: check}
+	return &simtest.System{Name: "replicated", Knobs: []*env.Knob{knobReplicas, knobSharded, knobLossy}, Node: node, Client: client, Check: check, CheckOnce: true}
 }
 
 // Its own fault would fail every run, so survive must not inject it.

@@ -76,6 +76,9 @@ type Outcome struct {
 
 	reached map[string]int64 // how often each probe and event was reached
 	ledger  *ledger
+
+	// Remarks are those that belong to no verdict. A Deployment adds them in Judge.
+	Remarks checker.Remarks
 }
 
 // ProbeCount is how often a probe was reached.
@@ -126,6 +129,9 @@ func (r *Run) Judge() *Outcome {
 	}
 	if slo := r.Scenario.SLO; slo != nil && !o.Cut {
 		o.Verdicts = append(o.Verdicts, o.judgeSLO(slo, r.windowEnd()))
+		if len(slo.Latency) > 0 && !r.setup.OpenLoop {
+			o.Remarks.Add(checker.ClosedLoop, closedLoopGap)
+		}
 	}
 	o.reached, o.Spaces = r.countReached(), r.Sim.Spaces().Counts()
 	if len(r.Scenario.Require) > 0 && !o.Cut && !r.setup.Real {
@@ -137,7 +143,15 @@ func (r *Run) Judge() *Outcome {
 		requests.History = recorded
 		o.Verdicts = append(o.Verdicts, requests.Availability())
 	}
+	o.Settle()
 	return o
+}
+
+// Settle makes the run unknown if its remarks leave something unjudged. A run that was cut is vacuous at best.
+func (o *Outcome) Settle() {
+	if !o.Cut {
+		o.Verdicts = checker.Settle(o.Verdicts, o.Remarks, o.Scenario.Waive)
+	}
 }
 
 // LimitsCheck is the name of the verdict on what the simulator could not provide to a program.

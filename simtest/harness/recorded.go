@@ -9,12 +9,13 @@ import (
 
 // SummarizeRecorded returns the verdicts on a history that another test has recorded, in the form
 // of a run's result. Its Events are the history's operations.
-func SummarizeRecorded(file string, h *history.History, verdicts []checker.Verdict) *run.Result {
+func SummarizeRecorded(file string, h *history.History, verdicts []checker.Verdict, waived checker.Waivers) *run.Result {
 	o := &Outcome{Setup: &Setup{}, History: h, Verdicts: verdicts}
 	out := &run.Result{Scenario: file, Events: uint64(len(h.Ops)), Operations: countOperations(h, o.kindNamer()), Permitted: guarantee.CountPermitted(verdicts)}
 	out.Circumstances = checker.RecordedCircumstances(h)
 	o.addVerdicts(out)
-	o.addSensitivity(out)
+	out.Sensitivity = checker.Sensitivities(verdicts)
+	out.ShowRemarks(checker.Remarks{}.With(verdicts...), waived)
 	out.Judge()
 	out.Sketch = o.sketch(out)
 	if out.Exit != run.ExitOK {

@@ -86,7 +86,7 @@ func (o *Outcome) page(q run.Request, out *run.Result) *report.Report {
 		Events: o.Events, SimTime: time.Duration(o.End), WallTime: time.Duration(out.Wall),
 		Verdicts: o.Verdicts, History: o.History, Reproduce: q.Again(), View: q.View(), Plan: o.Plan.String(),
 		Costs: out.Messages, ClientRegions: o.Topology.ClientRegions(),
-		Explanation: o.Explanation, Warnings: out.Warnings, Faults: o.reportFaults(), Circumstances: &out.Circumstances,
+		Explanation: o.Explanation, Warnings: slices.Concat(out.Warnings, out.Remarks), Faults: o.reportFaults(), Circumstances: &out.Circumstances,
 	}
 	if out.Triage != nil {
 		page.Judged = out.JudgedVerdicts()

@@ -90,6 +90,7 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 			out.Unreached = append(out.Unreached, string(p.Probe))
 		}
 	}
+	o.Settle() // the caller may have added remarks
 	o.addVerdicts(out)
 	o.addObligations(out)
 	out.Usage = usageError(o.Verdicts, out.Verdicts)
@@ -97,7 +98,8 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 	if o.Reporter != nil {
 		o.Reporter.Summarize(out)
 	}
-	o.addSensitivity(out)
+	out.Sensitivity = checker.Sensitivities(o.Verdicts)
+	out.ShowRemarks(o.Remarks.With(o.Verdicts...), o.Scenario.Waive)
 	o.addLimits(out)
 	if q.Features {
 		out.Features = append(out.Features, o.coverageFeatures(out.Coverage.Features())...)

@@ -169,6 +169,7 @@ func (r Runner) Requested(q run.Request) (s *spec.Scenario, system System, notes
 	if !q.Varies() {
 		s = s.AsWritten()
 	}
+	s.Waive = s.Waive.With(q.Waive)
 	notes, err = applyFlags(s, system, q)
 	return s, system, notes, err
 }

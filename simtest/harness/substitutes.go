@@ -47,8 +47,7 @@ func (o *Outcome) addLimits(out *run.Result) {
 	for _, v := range o.Verdicts {
 		if v.Check == LimitsCheck && v.Valid == checker.OK {
 			out.Notes = append(out.Notes, v.Summary)
-			out.Warnings = slices.Concat(out.Warnings, v.Details)
-			out.Caveats = slices.Concat(out.Caveats, v.Details)
+			out.Remarks = slices.Concat(out.Remarks, v.Details)
 		}
 	}
 }

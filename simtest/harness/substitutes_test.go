@@ -20,12 +20,12 @@ func TestPortableCodeExcusesOnlyThePanicsOfPrograms(t *testing.T) {
 	}
 }
 
-func TestPassWarnsOfPortableCode(t *testing.T) {
+func TestPassRemarksOnPortableCode(t *testing.T) {
 	packages := []string{"example.com/log has portable code"}
 	o := &Outcome{Verdicts: []checker.Verdict{{Check: LimitsCheck, Valid: checker.OK, Details: packages}}}
 	var out run.Result
 	o.addLimits(&out)
-	if !slices.Equal(out.Warnings, packages) || !slices.Equal(out.Caveats, packages) {
-		t.Errorf("the warnings are %q, and the caveats %q", out.Warnings, out.Caveats)
+	if !slices.Equal(out.Remarks, packages) {
+		t.Errorf("the remarks are %q", out.Remarks)
 	}
 }

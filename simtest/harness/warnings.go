@@ -9,12 +9,12 @@ import (
 	"simulacrum/simtest/spec"
 )
 
-// closedLoopWarning is given for a latency objective whose clients wait for each answer.
-const closedLoopWarning = "the latency objective is judged on a closed loop: a client that waits sends no requests, " +
-	"so an outage adds few slow ones and the share is too high; the database offers [workload.open-loop]"
+// closedLoopGap is the remark on a latency objective whose clients wait for each answer.
+const closedLoopGap = "the latency objective is judged on a closed loop: a client that waits sends no requests, " +
+	"so an outage adds few slow ones and the share is too high"
 
-// warnings returns what is known before the run: values that it ignores, timed faults of the
-// scenario that the window cuts short, and objectives that would mislead.
+// warnings returns what is known before the run: values that it ignores, and timed faults of the
+// scenario that the window cuts short or the warm-up hides.
 func (s *Setup) warnings() []string {
 	warnings := slices.Clone(s.Scenario.Warnings)
 	for _, f := range s.Plan.Faults {
@@ -27,9 +27,6 @@ func (s *Setup) warnings() []string {
 		if slo := s.Scenario.SLO; slo != nil && spec.Duration(f.At.T) < slo.Warmup && !f.Drawn {
 			warnings = append(warnings, fmt.Sprintf("`%s` starts in the warm-up, and the objectives are judged only from T+%s", f, slo.Warmup))
 		}
-	}
-	if slo := s.Scenario.SLO; slo != nil && len(slo.Latency) > 0 && !s.OpenLoop {
-		warnings = append(warnings, closedLoopWarning)
 	}
 	return warnings
 }

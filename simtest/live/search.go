@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/internal/app/monitor"
 	"simulacrum/internal/app/suite"
 	"simulacrum/nemesis/faultspec"
@@ -53,7 +54,7 @@ func EachRace(t *testing.T, cfg Config, test func(t *testing.T, s *Session)) {
 // search makes each run of a search a subtest.
 func search(t *testing.T, cfg Config, config suite.Config, test func(*testing.T, *Session)) {
 	t.Helper()
-	config.Simulator = cfg.Simulator()
+	config.Simulator, config.Waive = cfg.Simulator(), cfg.Waive
 	if cfg.Races != nil {
 		config.Accept = cfg.Races.Accept
 	}
@@ -138,7 +139,8 @@ func (s searchedSession) Stop() (suite.Outcome, error) {
 		return suite.Outcome{}, err
 	}
 	o := suite.Outcome{ClusterFaults: res.Faults, Unsupported: s.Unsupported()}
-	o.Verdicts, o.Injections, o.Races = res.Verdicts, res.Injections, res.RaceSearch()
+	// The search adds remarks, so Report settles them again.
+	o.Verdicts, o.Injections, o.Races = checker.Unsettle(res.Verdicts), res.Injections, res.RaceSearch()
 	nodes := res.Topology.Nodes
 	for _, n := range nodes {
 		if n.Region == nodes[0].Region {
@@ -148,8 +150,8 @@ func (s searchedSession) Stop() (suite.Outcome, error) {
 	o.Report = func(q run.Request, judged monitor.Result, triage *run.Triage, wall time.Duration) (*run.Result, error) {
 		q.Seed = res.Seed
 		res.Verdicts, res.Injections = judged.Verdicts, judged.Injections
-		res.AddCaveats(judged.Caveats...)
 		outcome := res.Outcome()
+		outcome.Remarks.Merge(judged.Remarks...)
 		outcome.Triage = triage
 		return harness.Conclude(q, outcome, wall), nil
 	}

@@ -41,9 +41,8 @@ func TestEachRaceReplaysRequests(t *testing.T) {
 	}
 }
 
-// The test does not look at the data, so it passes although its retry deposits twice. The search logs
-// the second commit.
-func TestEachCommitWarnsOfDuplicates(t *testing.T) {
+// The test does not look at the data, but its retry deposits twice.
+func TestEachCommitFailsOnDuplicates(t *testing.T) {
 	soak.Slow(t)
 	const child = "SIMULACRUM_TEST_DUPLICATE"
 	if os.Getenv(child) != "" {
@@ -62,8 +61,8 @@ func TestEachCommitWarnsOfDuplicates(t *testing.T) {
 	cmd := exec.Command(os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$")
 	cmd.Env = append(os.Environ(), child+"=1", "TMPDIR="+t.TempDir())
 	out, err := cmd.CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "cut after commit 1: committed twice: UPDATE wallet") {
-		t.Errorf("got %v, and no warning:\n%s", err, out)
+	if err == nil || !strings.Contains(string(out), "cut after commit 1: committed twice: UPDATE wallet") {
+		t.Errorf("got %v, and no duplicate:\n%s", err, out)
 	}
 }
 

@@ -24,9 +24,12 @@ type Config struct {
 	Pace     Pace
 	// Dialect is the SQL dialect of new connections, "postgresql" or "cockroachdb"; "": the scenario's.
 	Dialect string
-	// Isolation is the default level of new connections, such as "read-committed", and lets transactions
-	// choose another. If neither it nor the scenario has one, all are upgraded to SERIALIZABLE.
+	// Isolation is the default level of new connections, such as "serializable"; "": the scenario's. If that
+	// has none, it is "read-committed" in the PostgreSQL dialect. Otherwise it is "upgraded", which runs
+	// every transaction as SERIALIZABLE.
 	Isolation string
+	// Waive names the topics that may stay unjudged, in addition to those of the scenario.
+	Waive []string
 	// RootPassword makes all users log in with passwords, and is that of root. URLs and the recording contain it.
 	RootPassword string
 	// Races replaces the scenario's table [races], unless it is nil.
@@ -116,13 +119,13 @@ func Start(cfg Config) (*Session, error) {
 	}
 	sc.Dialect, sc.Isolation = cmp.Or(cfg.Dialect, sc.Dialect), cmp.Or(cfg.Isolation, sc.Isolation)
 	sc.Workload.RootPassword = cmp.Or(cfg.RootPassword, sc.Workload.RootPassword)
-	sc.Always = slices.Concat(sc.Always, cfg.Always)
+	sc.Always, sc.Waive = slices.Concat(sc.Always, cfg.Always), sc.Waive.With(cfg.Waive)
 	readings := hostReadings{enabled: cfg.usesHostClock(sc)}
 	if sc.Epoch == 0 && !cfg.Epoch.IsZero() {
 		sc.Epoch = cfg.Epoch.Unix()
 	}
 	if sc.Races = cmp.Or(cfg.Races, sc.Races); cfg.upgraded {
-		sc.Isolation, sc.Races = "", cmp.Or(sc.Races, &scenarios.Races{})
+		sc.Isolation, sc.Races = scenarios.Upgraded, cmp.Or(sc.Races, &scenarios.Races{})
 	}
 	if _, err := sc.Spec().Validate(); err != nil {
 		return nil, err

@@ -79,8 +79,8 @@ func reportViolations(t testing.TB, res *scenarios.Result) {
 			t.Log("not tested:", ob)
 		}
 	}
-	for _, caveat := range res.Caveats() {
-		t.Log(caveat)
+	for _, text := range slices.Concat(res.Remarks().Warnings(res.Scenario.Waive), res.Remarks().Details()) {
+		t.Log(text)
 	}
 	if suspects := res.Suspects(); t.Failed() && suspects != "" {
 		t.Log("possible causes:\n" + suspects)

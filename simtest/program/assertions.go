@@ -29,7 +29,7 @@ const (
 type assertions struct {
 	byMessage map[string]*assertion
 	failures  []assertionFailure // the first of each assertion
-	caveats   caveats            // see build.AssertionCaveats
+	remarks   checker.Remarks    // see build.AssertionCaveats
 }
 
 type assertion struct {
@@ -82,9 +82,7 @@ func (a *assertions) attach(e env.Env, c *guest.Config, p *compiled) {
 			state := a.named(d.Message)
 			state.goal, state.always = true, state.always || d.Always
 		}
-		for _, caveat := range p.assertionCaveats {
-			a.caveats.add(caveat)
-		}
+		a.remarks.Add(checker.UncheckedAssertion, p.assertionCaveats...)
 		declared, pending = nil, append(pending, text...)
 		for {
 			line, rest, complete := bytes.Cut(pending, []byte("\n"))

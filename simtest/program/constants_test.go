@@ -59,13 +59,13 @@ flag = ['program.args = ["-a"]', 'program.args = ["-b"]']`)
 		logs += log
 		const change = "the program is changed: limits.Gap = 7 instead of 5000"
 		page, _ := os.ReadFile(fileOf(t, r, "index.html"))
-		if changed := strings.Contains(log, "gap 8 "); changed != slices.Contains(r.Caveats, change) || changed != strings.Contains(string(page), change) {
-			t.Errorf("seed %d reports %q for:\n%s", seed, r.Caveats, log)
+		if changed := strings.Contains(log, "gap 8 "); changed != slices.Contains(r.Remarks, change) || changed != strings.Contains(string(page), change) {
+			t.Errorf("seed %d reports %q for:\n%s", seed, r.Remarks, log)
 		}
 		// Another seed would draw other values if the stored run did not pin them.
 		replay, err := runner.Run(run.Request{Scenario: fileOf(t, r, run.PinnedFile), Seed: seed + 1})
-		if err != nil || !slices.Equal(replay.Caveats, r.Caveats) {
-			t.Fatalf("seed %d had %q, and its replay: %+v, %v", seed, r.Caveats, replay, err)
+		if err != nil || !slices.Equal(replay.Remarks, r.Remarks) {
+			t.Fatalf("seed %d had %q, and its replay: %+v, %v", seed, r.Remarks, replay, err)
 		}
 	}
 	for _, want := range []string{

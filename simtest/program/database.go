@@ -47,7 +47,8 @@ var (
 func (a *application) programs() []*Program { return pointersTo(a.Program) }
 
 // Complete implements spec.Section.
-func (a *application) Complete(_ *spec.Scenario, given spec.Given) {
+func (a *application) Complete(s *spec.Scenario, given spec.Given) {
+	a.Client.complete(s, given)
 	a.hasFrom = given("faults", "from")
 }
 

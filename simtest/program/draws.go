@@ -80,16 +80,16 @@ func (d partsDrawer) prepare(setup *harness.Setup) error {
 	return all.preparePatterns(setup.Plan.Patterns())
 }
 
-// configure implements simtest.System.Configure. Its caveats are the changed constants.
-func (d partsDrawer) configure(w *world.World, sc *spec.Scenario) (caveats []string) {
+// configure implements simtest.System.Configure. It returns the changed constants.
+func (d partsDrawer) configure(w *world.World, sc *spec.Scenario) (changes []string) {
 	all, err := d.forRun(sc)
 	if err != nil {
 		panic(fmt.Sprintf("program: a run was not prepared: %v", err))
 	}
 	world.SharedIn(w, drawnPartsKey, func() parts { return all })
 	for _, p := range slices.Concat(all...) {
-		caveats = append(caveats, p.changes...)
+		changes = append(changes, p.changes...)
 	}
-	slices.Sort(caveats)
-	return slices.Compact(caveats)
+	slices.Sort(changes)
+	return slices.Compact(changes)
 }

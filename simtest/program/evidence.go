@@ -5,21 +5,14 @@ import (
 	"fmt"
 	"slices"
 
+	"simulacrum/checker"
+	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 	"simulacrum/simtest/world"
 )
-
-// caveats state what a run has excused or could not decide.
-type caveats []string
-
-func (c *caveats) add(text string) {
-	if !slices.Contains(*c, text) {
-		*c = append(*c, text)
-	}
-}
 
 // The checks that doubts refer to.
 const (
@@ -36,11 +29,22 @@ func (m *monitor) addDoubt(d run.Doubt) {
 	}
 }
 
-// warn records a doubt, and its text as a caveat.
-func (m *monitor) warn(d run.Doubt) {
+// remark records a doubt, and its text as a remark.
+func (m *monitor) remark(topic checker.Topic, d run.Doubt) {
 	m.addDoubt(d)
-	m.caveats.add(d.Text)
+	m.remarks.Add(topic, d.Text)
 }
+
+// noteUnknownReply records the first reply that the scenario does not explain.
+func (m *monitor) noteUnknownReply(reply *unknownReplyError) {
+	if m.unknownReply == "" {
+		m.unknownReply = fmt.Sprintf("a request to %s was answered with %q, which may or may not mean that it took effect", map[bool]string{false: "write", true: "swap"}[reply.f == history.CAS], firstLine(reply.line))
+		m.remarks.Add(checker.UnknownReply, m.unknownReply)
+	}
+}
+
+// UnknownReply implements simtest.Monitor.
+func (m *monitor) UnknownReply() string { return m.unknownReply }
 
 // Doubts returns the doubts of the run. Package simtest calls it after Conclude.
 func (m *monitor) Doubts() []run.Doubt { return m.doubts }
@@ -94,9 +98,9 @@ func (p *programEvidence) ofUpgrades(drawsFaults bool) run.Evidence {
 	return e
 }
 
-// Conclude judges the processes that still run, records the evidence and doubts of the programs, and
-// returns the caveats of the run. Package simtest calls it before Verdicts.
-func (m *monitor) Conclude(o *harness.Outcome) []string {
+// Conclude judges the processes that still run, and records the evidence, doubts and remarks of the
+// programs. Package simtest calls it before Verdicts.
+func (m *monitor) Conclude(o *harness.Outcome) {
 	for _, machine := range sortedKeys(m.incarnations) {
 		if in := m.incarnations[machine]; in.ending != nil {
 			in.ending(in.control.Goroutines())
@@ -123,5 +127,5 @@ func (m *monitor) Conclude(o *harness.Outcome) []string {
 			Text:   "an earlier disk error may or may not have caused this " + m.unexplainedPanic,
 			Remedy: "if it did, log that error, or set allow-panic"})
 	}
-	return slices.Concat(m.caveats, m.assertions.caveats)
+	o.Remarks.Merge(slices.Concat(m.remarks, m.assertions.remarks)...)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/internal/guest"
 	"simulacrum/simtest/run"
@@ -216,7 +217,7 @@ func (d *failureDetector) judgeLatePanic(reason, stack string) {
 // so that a sweep lists each message once.
 func (d *failureDetector) excuse(why, message string) {
 	message = cmp.Or(firstLine(numeral.ReplaceAllString(message, "#")), "an exit without output")
-	monitorOf(d.env).warn(run.Doubt{Name: "failure excused " + why, Check: panicsCheck,
+	monitorOf(d.env).remark(checker.Detail, run.Doubt{Name: "failure excused " + why, Check: panicsCheck,
 		Text: fmt.Sprintf("the failure of a program was excused %s: %s", why, message)})
 }
 

@@ -112,7 +112,7 @@ func (d *leakDetector) checkRecentCycle(all []guest.Goroutine) {
 		const remedy = " (let it run ten seconds longer; if another goroutine unlocks the mutex, set allow-leak)"
 		d.record(&d.report.cycles, "deadlock", "likely "+cycle.Summary()+tooSoon+remedy, cycle.Stacks())
 	} else if cycle := guest.FindLockCycle(all); cycle != nil {
-		monitorOf(d.env).warn(run.Doubt{Name: "possible deadlock", Text: "possible " + cycle.Summary() + tooSoon, Check: panicsCheck, Symptom: true})
+		monitorOf(d.env).remark(checker.PossibleDeadlock, run.Doubt{Name: "possible deadlock", Text: "possible " + cycle.Summary() + tooSoon, Check: panicsCheck, Symptom: true})
 	}
 }
 

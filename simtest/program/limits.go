@@ -55,7 +55,7 @@ func (r *limitReport) verdicts() []checker.Verdict {
 	lines := slices.Concat(r.refused, r.omissions)
 	for _, s := range r.substitutes {
 		lines = append(lines, s.Text)
-		if s.Kind != guest.SubstituteComputes { // the details become the result's caveats
+		if s.Kind != guest.SubstituteComputes { // the details become the result's remarks
 			v.Details = append(v.Details, s.Text)
 		}
 	}

@@ -26,7 +26,8 @@ type monitor struct {
 	goroutines       goroutineReport
 	races            raceReport
 	limits           limitReport
-	caveats          caveats
+	remarks          checker.Remarks
+	unknownReply     string
 	doubts           []run.Doubt
 	unexplainedPanic string                      // the first that a disk error may or may not have caused
 	programs         map[string]*programEvidence // by name

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
@@ -69,6 +70,6 @@ func (m *monitor) warnOfUnusedNodes(o *harness.Outcome) {
 		}
 	}
 	if len(unused) > 0 {
-		m.caveats.add(fmt.Sprintf("the clients sent no request to %s, so what those nodes answer was not tested", strings.Join(unused, ", ")))
+		m.remarks.Add(checker.NotReached, fmt.Sprintf("the clients sent no request to %s, so what those nodes answer was not tested", strings.Join(unused, ", ")))
 	}
 }

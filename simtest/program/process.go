@@ -13,6 +13,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"simulacrum/checker"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
 	"simulacrum/simtest"
@@ -139,7 +140,7 @@ func (p *process) start(t env.Task, e env.Env, output func(fd int, text []byte))
 	}
 	if err == nil {
 		if !p.client && len(p.spec.Ports) > 0 { // only a server is expected to keep running
-			monitorOf(e).warn(run.Doubt{Name: "early exit", Text: "a server exited by itself with status 0, so what it would do later was not tested"})
+			monitorOf(e).remark(checker.EarlyExit, run.Doubt{Name: "early exit", Text: "a server exited by itself with status 0, so what it would do later was not tested"})
 		}
 		err = errors.New("the program exited with status 0")
 	}
@@ -190,7 +191,7 @@ func (p *process) stop(t env.Task, e env.Env) {
 	if _, err := in.exited.Wait(t, "exit after SIGTERM", p.grace); errors.Is(err, env.ErrTimeout) {
 		e.Log("the program has not exited %v after SIGTERM, and is killed", p.grace)
 		text := fmt.Sprintf("a program was killed %v after SIGTERM, so the rest of its shutdown was not tested; raise grace if it needs longer", p.grace)
-		monitorOf(e).warn(run.Doubt{Name: "unfinished shutdown", Text: text})
+		monitorOf(e).remark(checker.NotReached, run.Doubt{Name: "unfinished shutdown", Text: text})
 	}
 }
 

@@ -98,7 +98,7 @@ func TestStartThatNeverSucceeds(t *testing.T) {
 		{"wrong port", clusterFile(wrong), run.ExitSafety, "connection refused"},
 		{"wrong port and a fault", clusterFile(wrong, "at T+2s pause n1 for 10ms"), run.ExitVacuous, "it still exits at each start"},
 	} {
-		if r := runFile(t, c.file); r.Exit != c.exit || !strings.Contains(fmt.Sprint(r.Verdicts, r.Warnings), c.text) {
+		if r := runFile(t, c.file); r.Exit != c.exit || !strings.Contains(fmt.Sprint(r.Verdicts, r.Warnings, r.Remarks), c.text) {
 			t.Errorf("%s: exit code %d, want %d and %q: %+v %q", c.name, r.Exit, c.exit, c.text, r.Verdicts, r.Warnings)
 		}
 	}

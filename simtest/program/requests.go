@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/simtest"
@@ -29,6 +30,9 @@ type Requests struct {
 	// the answer matches only if it wrote; "": HTTP status 409 or 412 says that it did not.
 	Swap    string `toml:"swap,omitempty"`
 	Swapped string `toml:"swapped,omitempty"`
+	// Written is a regular expression for the lines that acknowledge a write in the line protocol; "": those
+	// that begin with OK. After any other line, the outcome of the write is unknown.
+	Written string `toml:"written,omitempty" effect:"event"`
 	// NoEffect is a regular expression for the responses that guarantee that a request has not
 	// taken effect and never will. It is matched against "STATUS BODY" for HTTP, else the line or the reply.
 	NoEffect string `toml:"no-effect,omitempty" effect:"event"`
@@ -59,6 +63,18 @@ type Requests struct {
 	Tags    string   `toml:"tags,omitempty"`
 	Args    []string `toml:"args,omitempty"`
 	Env     []string `toml:"env,omitempty"`
+	// Stagger bounds the delay before a client program starts, and the offset of its clock. The default
+	// is defaultStagger, except in a stored run.
+	Stagger spec.Duration `toml:"stagger,omitzero"`
+}
+
+const defaultStagger = spec.Duration(10 * time.Millisecond)
+
+// complete fills in the defaults.
+func (r *Requests) complete(s *spec.Scenario, given spec.Given) {
+	if (r.Module != "" || r.Package != "") && s.Seed == 0 && !given("client", "stagger") {
+		r.Stagger = defaultStagger
+	}
 }
 
 const maxKeys = 1_000_000
@@ -68,7 +84,7 @@ func (r *Requests) warnOfUnusedKeys(s *spec.Scenario) {
 	isProgram := r.Module != "" || r.Package != ""
 	for _, k := range s.ChangedKeys() {
 		name, ok := strings.CutPrefix(k.Name(), "client.")
-		forProgram := slices.Contains([]string{"module", "package", "tags", "args", "env"}, name)
+		forProgram := slices.Contains([]string{"module", "package", "tags", "args", "env", "stagger"}, name)
 		switch {
 		case !ok, forProgram == isProgram:
 		case isProgram:
@@ -127,6 +143,12 @@ func (r *Requests) client(all parts, folder string, s *simtest.System) (func(env
 	if u.swapped, err = regexp.Compile(r.Swapped); err != nil {
 		return nil, fmt.Errorf("swapped: %w", err)
 	}
+	if r.Written != "" && r.Protocol != protocolLine {
+		return nil, errors.New(`written applies only to protocol = "line": the other protocols have a status`)
+	}
+	if u.written, err = regexp.Compile(cmp.Or(r.Written, `^\+?(?i:ok)\b`)); err != nil {
+		return nil, fmt.Errorf("written: %w", err)
+	}
 	if u.noEffect, err = regexp.Compile(r.NoEffect); err != nil {
 		return nil, fmt.Errorf("no-effect: %w", err)
 	}
@@ -176,7 +198,7 @@ type user struct {
 	port               uint16
 	keys               int
 	value, swapped     *regexp.Regexp
-	absent             *regexp.Regexp
+	absent, written    *regexp.Regexp
 	noEffect, revision *regexp.Regexp
 	think, timeout     time.Duration
 }
@@ -295,8 +317,11 @@ func (u *user) perform(c *simtest.Client, conns *Conns, node string, do history.
 	op := c.Begin(node, do)
 	result, err := u.ask(conns, node, do, &op.TS)
 	if errors.Is(err, errRejectedNotFound) {
-		monitorOf(c.Env).warn(run.Doubt{Name: "ignored 404",
+		monitorOf(c.Env).remark(checker.AmbiguousFailure, run.Doubt{Name: "ignored 404",
 			Text: "no-effect made reads with status 404 count as failed, so a lost key may go unnoticed; make it match only other responses"})
+	}
+	if reply, ok := errors.AsType[*unknownReplyError](err); ok && (reply.f == history.Write && u.Written == "" || reply.f == history.CAS && u.NoEffect == "") {
+		monitorOf(c.Env).noteUnknownReply(reply)
 	}
 	var corrupt *corruptValueError
 	switch {
@@ -381,6 +406,8 @@ func (u *user) ask(conns *Conns, node string, do history.Action, ts *history.Tim
 		return history.Value{}, errNotSwapped
 	case status >= 300 && (status != 404 || do.F != history.Read):
 		return history.Value{}, statusError(u.Protocol, status, answer)
+	case u.Protocol == protocolLine && !u.acknowledges(do.F, answer): // it may be an error, or a failed swap
+		return history.Value{}, &unknownReplyError{do.F, answer}
 	case do.F == history.CAS && !u.swapped.MatchString(answer):
 		return history.Value{}, errNotSwapped
 	case do.F == history.Read:
@@ -391,6 +418,25 @@ func (u *user) ask(conns *Conns, node string, do history.Action, ts *history.Tim
 	}
 	return history.Value{}, err
 }
+
+// acknowledges reports whether a reply in the line protocol says that a request has succeeded.
+func (u *user) acknowledges(f history.F, line string) bool {
+	switch {
+	case f == history.CAS:
+		return u.swapped.MatchString(line)
+	case f == history.Write && u.Written == "" && u.Revision != "":
+		return u.revision.MatchString(line)
+	}
+	return f == history.Read || u.written.MatchString(line)
+}
+
+// unknownReplyError is a line that the scenario calls neither a success nor a failure.
+type unknownReplyError struct {
+	f    history.F
+	line string
+}
+
+func (e *unknownReplyError) Error() string { return fmt.Sprintf("the reply was %q", firstLine(e.line)) }
 
 // revisionIn returns the revision in a response.
 func (u *user) revisionIn(answer string) (int64, error) {
@@ -452,6 +498,13 @@ func programClient(r *Requests, folder string, s *simtest.System) (func(env.Task
 	node := s.Prepare
 	s.Prepare = func() error { return errors.Join(node(), p.prepare()) }
 	return func(t env.Task, c *simtest.Client) error {
+		if limit := int64(r.Stagger); limit > 0 { // real processes never start together, with equal clocks
+			rng := c.Rand("stagger")
+			world.SetClockOffset(c.Env, time.Duration(rng.Int64N(2*limit)-limit))
+			if err := t.Sleep(time.Duration(rng.Int64N(limit))); err != nil {
+				return err
+			}
+		}
 		e := &events{client: c, open: map[int64]*history.Op{}}
 		err := p.start(t, c.Env, func(fd int, text []byte) {
 			if fd == 1 {

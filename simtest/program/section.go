@@ -64,6 +64,7 @@ func pointersTo(list []Program) (all []*Program) {
 
 // Complete implements spec.Section.
 func (c *section[P]) Complete(s *spec.Scenario, given spec.Given) {
+	c.Client.complete(s, given)
 	if given("recovery") && !given("checks", "liveness") {
 		s.Checks.Liveness, c.Recovery = c.Recovery, 0
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/simtest"
@@ -30,6 +31,8 @@ type Tests struct {
 	// FailOnLeaks makes it a violation if any goroutine that the tests have started does not end.
 	// Otherwise only deadlocks and large leaks are violations, and the rest are notes.
 	FailOnLeaks bool
+	// Waive names the topics that may stay unjudged.
+	Waive checker.Waivers
 	// DrawsPauses lets every fourth seed pause goroutines, although the program has NoPauses.
 	DrawsPauses bool
 	// Tags are the build tags of the binary, with which crash tests build it natively.
@@ -113,7 +116,7 @@ func (ts *Tests) runOnce(seed uint64, flags []string, limits *testLimits, crashe
 		Finished: func(*world.World) bool { return r.Exited },
 	}
 	var err error
-	r.Result, err = run.Once(simtest.Systems{s}, run.Request{Scenario: s.Name, Seed: seed, Stacks: true}, false)
+	r.Result, err = run.Once(simtest.Systems{s}, run.Request{Scenario: s.Name, Seed: seed, Stacks: true, Waive: ts.Waive}, false)
 	if err != nil {
 		return r, err
 	}
@@ -185,8 +188,5 @@ func (ts *Tests) node(t env.Task, e env.Env, seed uint64, flags []string, r *Tes
 	}
 	r.Exited = err == nil
 	observer.exited()
-	for _, text := range monitorOf(e).assertions.caveats {
-		observer.note(text, text)
-	}
 	return err
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/simtest/measure"
 	"simulacrum/simtest/watchdog"
 )
@@ -65,6 +66,8 @@ type Request struct {
 	ShrinkJobs int
 	// Known are the findings that reports and shrinkers pass over, besides those that the scenario names.
 	Known Known
+	// Waive adds to the waivers of the scenario.
+	Waive checker.Waivers
 	// Watchdog is given the run's simulation to watch. Once sets it.
 	Watchdog *watchdog.Watchdog
 }
@@ -115,7 +118,7 @@ func (q Request) Command(program string) string {
 	if q.Reference != "" {
 		fmt.Fprintf(&b, " -reference %s", Quote(q.Reference))
 	}
-	b.WriteString(q.Known.Flags())
+	b.WriteString(q.Known.Flags() + q.Waive.Flag())
 	if q.Into != "" {
 		fmt.Fprintf(&b, " -out %s", Quote(q.Into))
 	}

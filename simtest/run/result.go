@@ -47,8 +47,11 @@ type Result struct {
 
 	// Warnings name what the run did not do as written, and what could mislead a reader.
 	Warnings []string `json:"warnings,omitempty"`
-	// Caveats are the warnings that limit what an ok means. A sweep prints those of all its runs.
+	// Caveats are the warnings about what the run has not reached, or the user has waived. A sweep
+	// prints those of all its runs.
 	Caveats []string `json:"caveats,omitempty"`
+	// Remarks cannot change the verdict, and are printed only with -details.
+	Remarks []string `json:"remarks,omitempty"`
 	// Doubts are the events that package recheck weighs before it calls a failure gone.
 	Doubts []Doubt `json:"doubts,omitempty"`
 	// Obligations are all that the user wrote for the run, each with its evidence.
@@ -220,3 +223,10 @@ type Event struct {
 
 // NoTrace is the Trace of a run on real nodes.
 const NoTrace = "none: a run on real nodes cannot be repeated exactly"
+
+// ShowRemarks records the texts of the remarks that have not made the run unknown.
+func (r *Result) ShowRemarks(all checker.Remarks, waived checker.Waivers) {
+	warnings := all.Warnings(waived)
+	r.Warnings, r.Caveats = append(r.Warnings, warnings...), append(r.Caveats, warnings...)
+	r.Remarks = append(r.Remarks, all.Details()...)
+}

@@ -40,6 +40,8 @@ func conditionOf(tag string) string {
 		return "changes only the speed of the simulator"
 	case "sweep":
 		return "changes only the verdict of a sweep, and which finding is shrunk or explained"
+	case "verdict":
+		return "changes only the verdict of a run that leaves something unjudged"
 	case "label":
 		return "only labels the run"
 	}

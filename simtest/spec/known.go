@@ -22,6 +22,9 @@ func ValidateKnown(entry string) error {
 }
 
 func (s *Scenario) validateKnown() (toml.Key, error) {
+	if err := s.Waive.Validate(); err != nil {
+		return toml.Key{"waive"}, fmt.Errorf("waive: %w", err)
+	}
 	if len(s.Known) > maxKnown {
 		return toml.Key{"known"}, fmt.Errorf("known has %d entries: use at most %d", len(s.Known), maxKnown)
 	}

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"strings"
 
+	"simulacrum/checker"
 	"simulacrum/nemesis"
 
 	"github.com/BurntSushi/toml"
@@ -39,6 +40,8 @@ type Scenario struct {
 	Require map[string]int64 `toml:"require,omitempty"`
 	// Known names the findings that fail no sweep: see run.Known.
 	Known []string `toml:"known,omitempty" effect:"sweep"`
+	// Waive names the topics that may stay unjudged in a run that passes.
+	Waive checker.Waivers `toml:"waive,omitempty" effect:"verdict"`
 	// Origin is set in the file of a stored run.
 	Origin *Origin `toml:"origin,omitempty"`
 

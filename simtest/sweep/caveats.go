@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"simulacrum/simtest/cli/output"
 )
@@ -26,7 +27,7 @@ func printCaveats(w io.Writer, tallies []tally) {
 		lines := c.Obligations.Warnings()
 		for _, e := range c.Goals {
 			if e.Check != "" && slices.Contains(c.Missing, e.Kind) {
-				lines = append(lines, fmt.Sprintf("the sweep is vacuous: the check %q needs %s, which no run had", e.Check, e.Kind))
+				lines = append(lines, fmt.Sprintf("the check %q needs %s, which no run had", e.Check, e.Kind))
 			}
 		}
 		lines = append(lines, c.Caveats[:min(len(c.Caveats), maxPrintedCaveats)]...)
@@ -38,6 +39,15 @@ func printCaveats(w io.Writer, tallies []tally) {
 		}
 		for _, line := range lines {
 			fmt.Fprintf(w, "  %s\n", output.Cut(line))
+		}
+	}
+}
+
+// printRemarks prints the informative remarks of all runs.
+func printRemarks(w io.Writer, tallies []tally) {
+	for _, c := range tallies {
+		if len(c.Remarks) > 0 {
+			fmt.Fprintf(w, "\n%s: remarks\n%s\n", c.Scenario, output.Indent(strings.Join(c.Remarks, "\n")))
 		}
 	}
 }

@@ -65,7 +65,7 @@ func (f *fingerprinter) of(q run.Request) (string, error) {
 	if f.twice {
 		key = fmt.Appendln(key, "twice")
 	}
-	key = append(key, f.search...)
+	key = append(append(key, q.Waive.Flag()...), f.search...)
 	if q.Reference != "" {
 		key = fmt.Appendln(key, "reference", q.Reference)
 	}

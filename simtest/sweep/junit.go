@@ -21,6 +21,7 @@ type (
 		Tests    int          `xml:"tests,attr"`
 		Failures int          `xml:"failures,attr"`
 		Errors   int          `xml:"errors,attr"`
+		Skipped  int          `xml:"skipped,attr"`
 		Suites   []junitSuite `xml:"testsuite"`
 	}
 	junitSuite struct {
@@ -28,6 +29,7 @@ type (
 		Tests    int         `xml:"tests,attr"`
 		Failures int         `xml:"failures,attr"`
 		Errors   int         `xml:"errors,attr"`
+		Skipped  int         `xml:"skipped,attr"`
 		Time     string      `xml:"time,attr"` // seconds
 		Cases    []junitCase `xml:"testcase"`
 	}
@@ -46,12 +48,13 @@ type (
 	}
 )
 
-// checkJUnit finds out before the first run whether the file of -junit can be written.
+// checkJUnit finds out before the first run whether the file of -junit can be written. It empties the file,
+// so that a sweep that is killed leaves no results of an earlier one.
 func checkJUnit(file string) error {
 	if file == "" {
 		return nil
 	}
-	f, err := os.OpenFile(file, os.O_CREATE|os.O_WRONLY, 0o666)
+	f, err := os.OpenFile(file, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o666)
 	if err != nil {
 		return &run.UsageError{What: err.Error(), Remedy: "name a file that can be written with -junit"}
 	}
@@ -137,6 +140,10 @@ func (all *junitSuites) add(suite junitSuite) {
 		}
 		if c.Error != nil {
 			suite.Errors++
+		}
+		if c.Skipped != nil {
+			suite.Skipped++
+			all.Skipped++
 		}
 	}
 	all.Tests, all.Failures, all.Errors = all.Tests+suite.Tests, all.Failures+suite.Failures, all.Errors+suite.Errors

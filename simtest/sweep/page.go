@@ -108,7 +108,7 @@ func (sum *summary) campaign() analysis.Campaign {
 	for _, t := range sum.Scenarios {
 		c.Scenarios = append(c.Scenarios, analysis.Scenario{
 			Name: t.Scenario, Runs: t.Runs, Passed: t.Outcomes[run.Outcomes[run.ExitOK]], Simulated: time.Duration(t.Virtual),
-			Warnings: slices.Concat(t.Obligations.Warnings(), t.Caveats), Evidence: t.Evidence,
+			Warnings: slices.Concat(t.Obligations.Warnings(), t.Caveats, t.Remarks), Evidence: t.Evidence,
 		})
 	}
 	faults := sum.faultTotals().Faults

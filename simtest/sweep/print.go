@@ -35,6 +35,7 @@ func (s *sweeping) print(sum *summary) error {
 	printTallies(w, sum.Scenarios)
 	printTriage(w, groups)
 	if s.opts.Details {
+		printRemarks(w, sum.Scenarios)
 		printIdleFaults(w, sum.Scenarios)
 		printRangeEvents(w, sum.Scenarios)
 	} else {
@@ -166,7 +167,7 @@ func (s *sweeping) command() string {
 	if o.Reference != "" {
 		line += " -reference " + run.Quote(o.Reference)
 	}
-	line += o.Known.Flags()
+	line += o.Known.Flags() + o.Waive.Flag()
 	if o.FailFast {
 		line += " -fail-fast"
 	}

@@ -68,6 +68,7 @@ type tally struct {
 	Coverage run.Coverage            `json:"coverage,omitempty"`          // of guest programs, over all runs
 	Missing  []string                `json:"missing_events,omitempty"`    // required events that never occurred
 	Caveats  []string                `json:"caveats,omitempty"`
+	Remarks  []string                `json:"remarks,omitempty"`
 
 	Obligations run.Tally `json:"obligations,omitempty"`
 	// Evidence is stored with a block. The final output has the matrix instead.
@@ -168,7 +169,7 @@ func (sum *summary) add(r *run.Result) {
 		t.Faults[f.Kind] = c
 	}
 	t.Ranges, t.Goals = addCounts(t.Ranges, r.Ranges), addGoals(t.Goals, r.Goals)
-	t.Caveats = addCaveats(t.Caveats, r.Caveats)
+	t.Caveats, t.Remarks = addCaveats(t.Caveats, r.Caveats), addCaveats(t.Remarks, r.Remarks)
 	t.Obligations.Add(r.Obligations)
 	t.Evidence.Add(r)
 	t.Coverage = t.Coverage.Union(r.Coverage)
@@ -206,7 +207,7 @@ func (sum *summary) merge(other *summary) {
 			t.Faults[kind] = kindCount{c.Planned + n.Planned, c.Effective + n.Effective}
 		}
 		t.Ranges, t.Goals = addCounts(t.Ranges, o.Ranges), addGoals(t.Goals, o.Goals)
-		t.Caveats = addCaveats(t.Caveats, o.Caveats)
+		t.Caveats, t.Remarks = addCaveats(t.Caveats, o.Caveats), addCaveats(t.Remarks, o.Remarks)
 		t.Obligations.Merge(o.Obligations)
 		t.Evidence.Merge(&o.Evidence)
 		t.Coverage = t.Coverage.Union(o.Coverage)

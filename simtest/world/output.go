@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"hash/crc32"
+	"time"
 
 	"simulacrum/nemesis"
 	"simulacrum/sim"
@@ -118,6 +119,11 @@ func PatternReporter(e env.Env) func(p env.Probe, hold func() nemesis.Effect) {
 // Role returns where a process runs, and the index of the version that it is to run.
 func Role(e env.Env) (place nemesis.Place, version int) {
 	return of(e).endpoint.machine.Place, of(e).version
+}
+
+// SetClockOffset sets the wall clock of a process's machine to true time plus an offset.
+func SetClockOffset(e env.Env, offset time.Duration) {
+	of(e).endpoint.machine.Clock().SetOffset(offset)
 }
 
 // DiskWasLost reports whether a process is the first on its node since the loss of the disks.

@@ -14,7 +14,7 @@ import (
 )
 
 // Limits for one kind of request. Each interleaving needs its own copy of the database, so their
-// product bounds the time of a search. Report.Gaps counts what maxPartners and maxPauses leave out.
+// product bounds the time of a search. Report.Untried counts what maxPartners and maxPauses leave out.
 const (
 	maxPartners = 4 // other kinds of requests
 	maxPauses   = 4 // with each
@@ -41,6 +41,8 @@ type Report struct {
 	Requests, Trials int
 	// Gaps describe what was not tested.
 	Gaps []string
+	// Untried describes the interleavings beyond the bounds of the search, or is "".
+	Untried string
 }
 
 type search struct {
@@ -72,7 +74,7 @@ func (r *Recorder) Search(ctx context.Context, config Config) (Report, error) {
 		s.Gaps = append(s.Gaps, fmt.Sprintf("the requests after the first %d MiB of statements and results", maxRecorded>>20))
 	}
 	if s.untried > 0 {
-		s.Gaps = append(s.Gaps, fmt.Sprintf("%s, since a request meets at most %d others, at %d steps", checker.Plural(s.untried, "interleaving"), maxPartners, maxPauses))
+		s.Untried = fmt.Sprintf("%s, since a request meets at most %d others, at %d steps", checker.Plural(s.untried, "interleaving"), maxPartners, maxPauses)
 	}
 	slices.SortStableFunc(s.Races, compareRaces)
 	return s.Report, err

@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"simulacrum/checker"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
@@ -171,7 +172,7 @@ func (f *follower) beforeCommit(ctx context.Context) error {
 	if !f.isBehind() {
 		err = s.races.BeforeCommit(f.task(ctx), f.races.Connection)
 	} else if len(s.invariants) > 0 && s.commits != f.commitsBefore {
-		s.addCaveat(overlapCaveat)
+		s.remarks.Add(checker.Unobserved, overlapCaveat)
 	}
 	if err == nil {
 		err = f.interrupt(faultspec.BeforeCommit)

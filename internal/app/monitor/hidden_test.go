@@ -57,7 +57,7 @@ func TestInnerCommitIsUnknown(t *testing.T) {
 		check(t, c.Exec(t.Context(), sql).Close())
 		check(t, c.Exec(t.Context(), "UPDATE t SET n = 9").Close())
 		if r := session.Stop(); r.Verdicts[0].Valid != want {
-			t.Errorf("%s: got %v with %q, want %s", sql, r.Verdicts[0], r.Caveats, want)
+			t.Errorf("%s: got %v with %q, want %s", sql, r.Verdicts[0], r.Remarks, want)
 		}
 	}
 }

@@ -127,7 +127,7 @@ func (s *Session) withInnerCommits(state *invariantState, e run.Evidence) run.Ev
 // describeHeld returns the summary of a passing verdict, with the commits that it does not cover.
 func (s *Session) describeHeld() string {
 	var gaps []string
-	if slices.Contains(s.caveats, overlapCaveat) {
+	if slices.Contains(s.remarks, checker.Remark{Topic: checker.Unobserved, Text: overlapCaveat}) {
 		gaps = append(gaps, "that overlapped")
 	}
 	if slices.ContainsFunc(s.invariants, func(state *invariantState) bool { return state.skipped > 0 }) {
@@ -167,7 +167,7 @@ func (s *Session) judgeInvariants(r *Result) {
 		case e.Status == run.StatusUnmet:
 			v.Valid = checker.Vacuous
 		case e.Status == run.StatusPartlyMet && state.skipped > 0: // a sweep lists only what all runs lack
-			s.warn(obligation.String())
+			s.remark(checker.NotReached, obligation.String())
 		}
 		if checker.Worst(verdict, v) != verdict.Valid {
 			verdict = v

@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"simulacrum/checker"
 	"simulacrum/internal/app/pgproxy"
 	"simulacrum/internal/app/race"
 	"simulacrum/internal/app/sqlscan"
@@ -73,7 +74,11 @@ func (o *observer) Splits(all []*pgproxy.Statement) bool {
 func (o *observer) NotSplit(all []*pgproxy.Statement, why string) {
 	first := race.Abbreviate(race.Fingerprint(all[0].Redacted()))
 	o.session.unsplit.Store(true)
-	o.session.warn(fmt.Sprintf("no fault, hold or invariant applies inside the query that starts with %s, because %s", first, why))
+	topic := checker.NotReached
+	if len(o.session.invariants) > 0 {
+		topic = checker.Unobserved
+	}
+	o.session.remark(topic, fmt.Sprintf("no fault, hold or invariant applies inside the query that starts with %s, because %s", first, why))
 }
 
 // BeforeStatement implements pgproxy.Observer.

@@ -3,7 +3,6 @@ package monitor
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -60,7 +59,7 @@ type Session struct {
 	restarts     int
 	commits      int // that wrote
 	connections  int
-	caveats      []string
+	remarks      checker.Remarks
 }
 
 // Start starts a session.
@@ -105,18 +104,14 @@ func (s *Session) apply(in *inject.Injection, trigger uint64) {
 	}
 }
 
-// warn adds a caveat. The caller must not have the lock.
-func (s *Session) warn(text string) {
+// warn records that something could not be observed. The caller must not have the lock.
+func (s *Session) warn(text string) { s.remark(checker.Unobserved, text) }
+
+// remark adds a remark. The caller must not have the lock.
+func (s *Session) remark(topic checker.Topic, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.addCaveat(text)
-}
-
-// addCaveat is warn for a caller that has the lock.
-func (s *Session) addCaveat(text string) {
-	if !slices.Contains(s.caveats, text) {
-		s.caveats = append(s.caveats, text)
-	}
+	s.remarks.Add(topic, text)
 }
 
 // URL returns the connection string for the suite.
@@ -179,7 +174,7 @@ type Result struct {
 	Verdicts    []checker.Verdict
 	Injections  []*inject.Injection
 	Races       racesearch.Outcome
-	Caveats     []string
+	Remarks     checker.Remarks // besides those of the verdicts
 	Goals       []run.EventCount
 	Obligations []run.Obligation
 	Connections int
@@ -197,12 +192,12 @@ func (s *Session) Stop() *Result {
 		s.checkInvariants(commit{database: s.config.Copy.Database(), client: "the end of the run"})
 		s.judgeInvariants(r)
 	}
-	verdict, caveats, goals := s.races.Judge(false)
+	verdict, goals := s.races.Judge(false)
 	if !s.holds && verdict.Valid == checker.OK {
 		verdict.Unjudged, verdict.Summary = true, "on a real server, races are judged only around holds"
 	}
 	r.Verdicts = append(r.Verdicts, verdict)
-	r.Caveats, r.Goals = append(caveats, s.caveats...), goals
+	r.Remarks, r.Goals = s.remarks, goals
 	return r
 }
 

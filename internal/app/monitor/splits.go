@@ -3,6 +3,7 @@ package monitor
 import (
 	"slices"
 
+	"simulacrum/checker"
 	"simulacrum/db/sql/conn"
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/pgproxy"
@@ -87,7 +88,7 @@ func (f *follower) missesFault(point faultspec.Point, r inject.Request) bool {
 	for _, fault := range s.faults.Armed() {
 		isDue := fault.Point == point && fault.N == 1 && s.selects(fault, r.Statements, r.FoundRows)
 		if isDue && fault.Action != faultspec.DropIdle {
-			s.addCaveat("a fault was left out of a query that the server had received as a whole: " + string(fault.Action) + " " + string(point))
+			s.remarks.Add(checker.NotReached, "a fault was left out of a query that the server had received as a whole: "+string(fault.Action)+" "+string(point))
 			return true
 		}
 	}

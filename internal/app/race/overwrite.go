@@ -65,12 +65,21 @@ func (o overwrite) doubt() doubt {
 		return ""
 	case !o.reread && o.form == guarded:
 		return guardDoubt
+	case !o.reread && o.replacesText():
+		return textDoubt
 	case !o.reread:
 		return overwriteDoubt
 	case o.repeatsChange() && !o.changesOthers:
 		return rereadDoubt
 	}
 	return ""
+}
+
+// replacesText reports whether the written value is no number or document, and has nothing of the outdated one.
+// That is what a user's input looks like.
+func (o overwrite) replacesText() bool {
+	_, isScalar := fieldsOf(o.written)[""]
+	return isScalar && rowtext.ParseNumber(o.written) == nil && (o.stale == "" || !strings.Contains(o.written, o.stale))
 }
 
 // usesCurrent reports whether the request has read the current value, and visibly computes from it.

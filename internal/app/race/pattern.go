@@ -97,6 +97,11 @@ func (p *Pattern) WhyUnjudged() string {
 // MayBeLostUpdate reports whether the pattern is an overwrite whose values do not show their origin.
 func (p *Pattern) MayBeLostUpdate() bool { return p.races[0].doubt != "" }
 
+// MayBeComputed reports whether some overwrite of the pattern has a value that may derive from its outdated read.
+func (p *Pattern) MayBeComputed() bool {
+	return slices.ContainsFunc(p.races, func(r *race) bool { return r.doubt != "" && r.doubt != textDoubt })
+}
+
 // Count returns the number of transactions that committed after an outdated read.
 func (p *Pattern) Count() int { return len(p.races) }
 

@@ -15,6 +15,7 @@ type doubt string
 
 const (
 	overwriteDoubt doubt = "the last writer wins, which loses an update if its value depends on its read; lock the row at that read"
+	textDoubt      doubt = "the last writer wins with a text of its own"
 	guardDoubt     doubt = "its condition accepted a value that had changed since the read; compare with the value that was read"
 	rereadDoubt    doubt = "the request may have ignored its later read; lock the row at the first read"
 	queryDoubt     doubt = "the statement may have written a value from its outdated snapshot; lock the row in an earlier statement"
@@ -171,9 +172,9 @@ func (row sharedRow) markLost(column string) {
 	}
 }
 
-// markDoubtful records the first doubt of a race. It does nothing if why is "".
+// markDoubtful records the first doubt of a race, or the first that is not about a text. It does nothing if why is "".
 func (row sharedRow) markDoubtful(why doubt) {
-	if r := row.race; r.doubtful == nil && why != "" {
+	if r := row.race; (r.doubtful == nil || r.doubtful.doubt == textDoubt) && why != "" {
 		missed := *r.missed
 		missed.write = row.lostStep()
 		r.doubtful = &race{kind: Unjudged, doubt: why, victim: r.victim, missed: &missed, write: row.write}

@@ -109,7 +109,7 @@ func (o Outcome) DescribeSerializableRerun(verdicts []checker.Verdict) string {
 		}
 	}
 	switch checks := strings.Join(failed, ", "); {
-	case len(failed) == 0 && checker.Worst(verdicts...) != checker.OK:
+	case len(failed) == 0 && checker.Worst(checker.Unsettle(verdicts)...) != checker.OK:
 		return "Under SERIALIZABLE a rerun was inconclusive."
 	case len(failed) == 0:
 		return "Under SERIALIZABLE the failure disappears: a rerun passed."

@@ -33,14 +33,13 @@ func (r *Config) acceptsName(name string) bool {
 	return slices.ContainsFunc(r.Accept, func(re string) bool { return regexp.MustCompile(re).MatchString(name) })
 }
 
-// Judge ends the search and returns its verdict. The caveats list the patterns that do not fail.
+// Judge ends the search and returns its verdict. Its remarks list the patterns that do not fail.
 // Some run of a sweep must reach each of the goals. cut is set if the run was stopped early.
-func (s *Search) Judge(cut bool) (v checker.Verdict, caveats []string, goals []runs.EventCount) {
+func (s *Search) Judge(cut bool) (v checker.Verdict, goals []runs.EventCount) {
 	s.analyze()
 	config := &s.config
 	v = checker.Verdict{Check: Check, Valid: checker.OK}
-	var accepted, tolerated int
-	var unjudged []string
+	var accepted, unjudged, tolerated int
 	var doubtful []*race.Pattern
 	for _, p := range s.patterns {
 		switch {
@@ -49,14 +48,13 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, caveats []string, goals []r
 		case config.fails(p):
 			addViolation(&v, p)
 		case p.Kind == race.Unjudged:
-			text := p.Name + " (" + p.WhyUnjudged() + ")"
-			unjudged = append(unjudged, text)
+			unjudged++
 			doubtful = append(doubtful, p)
-			caveats = append(caveats, text)
+			v.Remarks.Add(topicOf(p), p.Name+" ("+p.WhyUnjudged()+")")
 		default:
 			tolerated++
 			if p.Kind != race.StaleRead {
-				caveats = append(caveats, "possible "+p.Name)
+				v.Remarks.Add(topicOf(p), "possible "+p.Name)
 				doubtful = append(doubtful, p)
 			}
 		}
@@ -66,7 +64,7 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, caveats []string, goals []r
 	}
 	for _, d := range s.deadlocks {
 		if !config.acceptsName(d.Name) {
-			caveats = append(caveats, "a client received a "+d.Name)
+			v.Remarks.Add(checker.Detail, "a client received a "+d.Name)
 		}
 	}
 	var holds, contended, overtaken int
@@ -75,7 +73,7 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, caveats []string, goals []r
 		contended += p.Contended
 		overtaken += p.Overtaken
 		if p.Contended == 0 && !config.Search {
-			caveats = append(caveats, "untested, since no other connection was active: a race "+p.String())
+			v.Remarks.Add(checker.NotReached, "untested, since no other connection was active: a race "+p.String())
 		}
 	}
 	if len(s.schedulers) > 0 {
@@ -86,18 +84,12 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, caveats []string, goals []r
 		goals = append(goals, goal)
 	}
 	for _, gap := range s.gaps {
-		caveats = append(caveats, Check+": "+gap)
+		v.Remarks.Add(checker.Unobserved, Check+": "+gap)
 	}
 	v.Counts = []checker.Count{{Name: "holds", N: int64(holds)}, {Name: "contended holds", N: int64(contended)}, {Name: "overtaken holds", N: int64(overtaken)}}
 	if v.Valid == checker.OK {
 		v.Summary = fmt.Sprintf("no failing pattern, %d accepted, %d not judged and %d others; %s, of which %d met another connection; "+
-			"exempt are races inside one function call", accepted, len(unjudged), tolerated, checker.Plural(holds, "hold"), contended)
-		if len(unjudged) > 0 {
-			v.Summary += "; it does not cover the " + unjudged[0]
-		}
-		if len(unjudged) > 1 {
-			v.Summary += fmt.Sprintf(", nor %d more in the warnings", len(unjudged)-1)
-		}
+			"exempt are races inside one function call", accepted, unjudged, tolerated, checker.Plural(holds, "hold"), contended)
 		v.Unjudged = len(s.schedulers) > 0 && contended == 0
 		if v.Unjudged && config.Search && !cut {
 			v.Valid, v.Unjudged = checker.Vacuous, false
@@ -106,7 +98,20 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, caveats []string, goals []r
 			v.Unjudged, v.Summary = true, noSharedRows
 		}
 	}
-	return v, caveats, goals
+	return v, goals
+}
+
+// topicOf returns the topic of a pattern that does not fail. Two kinds occur in most correct programs with two
+// connections, and so say nothing: a write skew of statements that merely follow each other, and an overlap
+// in which no written value can stem from the outdated read.
+func topicOf(p *race.Pattern) checker.Topic {
+	switch {
+	case p.Kind == race.Unjudged && p.MayBeComputed():
+		return checker.UnjudgedOverlap
+	case p.Kind == race.Unjudged, p.Kind == race.WriteSkew && p.Scope == race.Consecutive:
+		return checker.Detail
+	}
+	return checker.UnprovenRace
 }
 
 // addViolation makes a verdict fail with a pattern. The first pattern is its summary.

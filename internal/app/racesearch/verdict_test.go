@@ -19,7 +19,7 @@ func (emptyDatabase) LookUp([]*race.RowChange) error { return nil }
 func TestOneConnectionJudgesNoRace(t *testing.T) {
 	s := Start(Config{}, emptyDatabase{})
 	s.Connect("c1")
-	v, _, _ := s.Judge(false)
+	v, _ := s.Judge(false)
 	s.RequireEvidence(&v)
 	if v.Valid != checker.OK || !v.Unjudged {
 		t.Errorf("got %s", v)

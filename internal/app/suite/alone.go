@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"simulacrum/checker"
 	"simulacrum/simtest/run"
 )
 
@@ -67,7 +68,7 @@ func (r *suiteRunner) classify(s *session) (*session, error) {
 	if tests := subtract(e.tests, again.tests); len(tests) > 0 {
 		caveat += ": " + listTests(tests)
 	}
-	alone.Caveats = append(alone.Caveats, caveat)
+	alone.Remarks.Add(checker.NotReached, caveat)
 	_, err = r.triage(alone)
 	return alone, errors.Join(err, os.RemoveAll(kept))
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"simulacrum/checker"
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/monitor"
 	"simulacrum/internal/app/outside"
@@ -95,7 +96,7 @@ type simulatedDatabase struct{ Cluster }
 func (d simulatedDatabase) finish(s *session) (err error) {
 	s.Outcome, err = d.Stop()
 	if s.Unsupported != "" {
-		s.Caveats = append(s.Caveats, "-upstream local runs the suite on a real PostgreSQL; the simulated database refused a statement as unsupported: "+s.Unsupported)
+		s.Remarks.Add(checker.NotReached, "-upstream local runs the suite on a real PostgreSQL; the simulated database refused a statement as unsupported: "+s.Unsupported)
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/nemesis/faultspec"
 	"simulacrum/simtest/cli/flags"
 )
@@ -40,8 +41,9 @@ type Config struct {
 	Hold   time.Duration    // the longest hold on Upstream; a Simulator has its own
 	Pairs  int              // the number of second holds that are tried with each place
 
-	Findings bool     // a run does not fail if an injected error only reached the caller
-	Accept   []string // regular expressions for the names of harmless races and duplicate commits
+	Findings bool            // a run does not fail if an injected error only reached the caller
+	Accept   []string        // regular expressions for the names of harmless races and duplicate commits
+	Waive    checker.Waivers // must equal those of the cluster
 
 	// ObserveRun, if set, is called before a run's command starts, and done after it has ended.
 	ObserveRun func(Target, []faultspec.Spec) (done func())

@@ -13,11 +13,11 @@ import (
 	"simulacrum/simtest/cli/output"
 )
 
-// judgeDuplicates reports the transactions that committed twice. Without -findings they fail no run
-// that otherwise passes, since a program may be designed to tolerate them.
+// judgeDuplicates reports the transactions that committed twice. A program that is designed to tolerate
+// them needs -accept.
 func (r *suiteRunner) judgeDuplicates(s *session) error {
 	if s.counts.Truncated() {
-		s.Caveats = append(s.Caveats, "the suite is too long to find all retries and duplicate commits: run it in parts")
+		s.Remarks.Add(checker.Unobserved, "the suite is too long to find all retries and duplicate commits")
 	}
 	all, err := r.confirmedDuplicates(s)
 	if err != nil {
@@ -27,16 +27,12 @@ func (r *suiteRunner) judgeDuplicates(s *session) error {
 	var harmful, doubtful []inject.Duplicate
 	for _, d := range all {
 		switch {
-		case d.Harmful && (r.Findings || failed):
+		case d.Harmful:
 			harmful = append(harmful, d)
-		case d.Doubt != "" && r.Findings && !failed:
+		case d.Doubt != "" && !failed:
 			doubtful = append(doubtful, d)
-		case !d.Harmful:
-			s.Caveats = append(s.Caveats, "possibly "+d.Summary())
-		case r.test == nil:
-			s.Caveats = append(s.Caveats, d.Summary()+"; -findings fails on this")
 		default:
-			s.Caveats = append(s.Caveats, d.Summary())
+			s.Remarks.Add(checker.Detail, "possibly "+d.Summary())
 		}
 	}
 	v := checker.Verdict{Check: checkDuplicates}
@@ -63,7 +59,7 @@ func (r *suiteRunner) confirmedDuplicates(s *session) ([]inject.Duplicate, error
 	}
 	decides := func(d inject.Duplicate) bool { return d.Harmful || d.Doubt != "" && !s.commandFailed() }
 	initial := against(&r.counts)
-	if !r.Findings || s.finding() != nil || !slices.ContainsFunc(initial, decides) {
+	if s.finding() != nil || !slices.ContainsFunc(initial, decides) {
 		return initial, nil
 	}
 	// The suite may derive its data from SIMULATE_SEED, or from files that its first run has left.
@@ -74,7 +70,7 @@ func (r *suiteRunner) confirmedDuplicates(s *session) ([]inject.Duplicate, error
 	all := against(baseline)
 	if !slices.ContainsFunc(all, decides) {
 		name := initial[slices.IndexFunc(initial, decides)].Name
-		s.Caveats = append(s.Caveats, "the number of these commits varies without faults, which can hide a duplicate unless it depends only on SIMULATE_SEED: "+name)
+		s.Remarks.Add(checker.Detail, "the number of these commits varies without faults, which can hide a duplicate unless it depends only on SIMULATE_SEED: "+name)
 		return all, nil
 	}
 	repeats, err := r.repeatedBaselines(s)

@@ -99,8 +99,11 @@ func reportRun(t *testing.T, s *session, err error) (ran bool) {
 			t.Logf("%s: the test did not reach its fault again", name)
 		}
 	}
-	for _, caveat := range slices.Compact(slices.Sorted(slices.Values(s.Caveats))) {
-		t.Logf("%s: %s", name, caveat)
+	for _, v := range checker.Settle(nil, s.Remarks, s.trial.config.Waive) { // the test has reported the remarks of its cluster
+		t.Errorf("%s: %s", name, v.Details[0])
+	}
+	for _, text := range slices.Concat(s.Remarks.Warnings(s.trial.config.Waive), s.Remarks.Details()) {
+		t.Logf("%s: %s", name, text)
 	}
 	if s.underSerializable != "" {
 		t.Logf("%s: %s", name, s.underSerializable)

@@ -48,9 +48,9 @@ func (r *suiteRunner) searchPlace(seed uint64) (*session, error) {
 		if err := errors.Join(os.RemoveAll(s.dir), os.Rename(kept, first.dir)); err != nil {
 			return nil, err
 		}
-		first.Caveats = append(first.Caveats, s.Caveats...)
+		first.Remarks.Merge(s.Remarks.With(s.Verdicts...)...)
 		if !s.carriedOut(variant) {
-			first.Caveats = append(first.Caveats, "left untried, since the suite did not reach it: "+faultspec.Spec{Action: faultspec.Hold, Hold: variant}.String())
+			first.Remarks.Add(checker.NotReached, "left untried, since the suite did not reach it: "+faultspec.Spec{Action: faultspec.Hold, Hold: variant}.String())
 		}
 		first.onlyDelayed = first.onlyDelayed && s.onlyDelayed
 		first.Injections = append(first.Injections, s.Injections...)
@@ -110,7 +110,7 @@ func (r *suiteRunner) variants(s *session, hold faultspec.HoldSpec) (all []fault
 		all = append(all, hold)
 	}
 	if left := len(seconds) - r.Pairs; left > 0 {
-		s.Caveats = append(s.Caveats, fmt.Sprintf("left untried: %s of holds, which -pairs %d adds, with the first %s", checker.Plural(left, "pair"), len(seconds), place.Place))
+		s.Remarks.Add(checker.Detail, fmt.Sprintf("left untried: %s of holds, which -pairs %d adds, with the first %s", checker.Plural(left, "pair"), len(seconds), place.Place))
 	}
 	return all
 }

@@ -2,6 +2,7 @@ package suite
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -25,12 +26,13 @@ func TestOmissions(t *testing.T) {
 	r.Config = &Config{EachCommit: true}
 	s := &session{exit: errors.New("exit status 1")}
 	s.Verdicts = []checker.Verdict{{Valid: checker.OK}}
-	if got := r.omissions(s, evidence{}); got != nil {
-		t.Errorf("got %q", got)
+	if r.remarkOnOmissions(s, evidence{}); s.Remarks != nil {
+		t.Errorf("got %v", s.Remarks)
 	}
 	r.counts.SkippedForDDL = 1
-	got := strings.Join(r.omissions(s, evidence{shortened: true}), "\n")
-	if !strings.Contains(got, "add -ddl") || !strings.Contains(got, "ran to its end") {
+	r.remarkOnOmissions(s, evidence{shortened: true})
+	got := fmt.Sprint(s.Remarks.Warnings(nil), checker.Settle(nil, s.Remarks, nil))
+	if !strings.Contains(got, "add -ddl") || !strings.Contains(got, "run to its end") {
 		t.Errorf("got %q", got)
 	}
 }

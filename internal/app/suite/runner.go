@@ -240,7 +240,7 @@ func (r *suiteRunner) runByName(seed uint64) (*session, error) {
 		return nil, err
 	}
 	if s, err = r.runSuite(seed, numbered); err == nil {
-		s.Caveats = append(s.Caveats, fmt.Sprintf("occurrence %d of %q did not recur, so its fault was placed by number instead", named[0].N, named[0].Of))
+		s.Remarks.Add(checker.Detail, fmt.Sprintf("occurrence %d of %q did not recur, so its fault was placed by number instead", named[0].N, named[0].Of))
 	}
 	return s, err
 }

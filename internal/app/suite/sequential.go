@@ -71,10 +71,12 @@ func (r *suiteRunner) replayRequests(seed uint64) (*session, error) {
 		if ctx.Err() != nil {
 			v.Summary += "; raise -timeout, or select requests with -match"
 		}
-		s.Caveats = append(s.Caveats, v.Summary)
 	}
 	for _, gap := range found.Gaps {
-		s.Caveats = append(s.Caveats, "left out of the replay: "+gap)
+		s.Remarks.Add(checker.Unobserved, "left out of the replay: "+gap)
+	}
+	if found.Untried != "" {
+		s.Remarks.Add(checker.Detail, "left out of the replay: "+found.Untried)
 	}
 	r.judgeInterleavings(s, v, found.Races)
 	s.Goals = append(s.Goals, racesearch.Goal(found.Trials))
@@ -123,7 +125,7 @@ func (r *suiteRunner) judgeInterleavings(s *session, v checker.Verdict, races []
 		case shown && (!proven || r.groups.has(invariantGroup(found.Invariant))):
 		case found.Doubt != "":
 			doubtful++
-			s.Caveats = append(s.Caveats, "not counted, since "+found.Doubt+": "+found.Name)
+			s.Remarks.Add(checker.Detail, "not counted, since "+found.Doubt+": "+found.Name)
 		default:
 			text := found.Name + "\n" + found.Example
 			class, valid := run.ClassFinding, checker.Violation
@@ -148,11 +150,8 @@ func (r *suiteRunner) judgeInterleavings(s *session, v checker.Verdict, races []
 		}
 	}
 	if doubtful > 0 {
-		count := checker.Plural(doubtful, "doubtful race") + " not counted"
-		v.Summary += "; " + count
+		v.Summary += "; " + checker.Plural(doubtful, "doubtful race") + " not counted"
 		v.AddAnomaly(checker.PossibleRace, 0)
-		// Warnings are sorted, so one that begins with a number is not cut off.
-		s.Caveats = append(s.Caveats, count+" in the replay of requests; further warnings give the reasons")
 	}
 	s.Verdicts = append(s.Verdicts, v)
 }

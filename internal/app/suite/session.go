@@ -233,7 +233,7 @@ func (s *session) judgeCommand() checker.Verdict {
 		difference := s.failures.difference(*cmp.Or(s.trial.known, &s.failures))
 		if difference == "" {
 			v.Valid, v.Summary = checker.OK, "the command had only its known failures"
-			s.Caveats = append(s.Caveats, "not judged, since they fail without faults: "+listTests(s.failures.tests))
+			s.Remarks.Add(checker.Detail, "not judged, since they fail without faults: "+listTests(s.failures.tests))
 			return v
 		}
 		v.Summary += "; " + difference
@@ -335,13 +335,12 @@ func (s *session) excuseMissedFault(untested string) {
 	last := &s.Verdicts[len(s.Verdicts)-1]
 	if last.Check == checkInjected && last.Valid == checker.Vacuous {
 		last.Valid, last.Unjudged = checker.OK, true
-		s.Caveats = append(s.Caveats, "untested, since the suite did not reach it again: "+untested)
+		s.Remarks.Add(checker.NotReached, "untested, since the suite did not reach it again: "+untested)
 	}
 }
 
 // conclude returns a session's result. If it failed, its folder also gets a report.
 func (r *suiteRunner) conclude(s *session) (*run.Result, error) {
-	s.Caveats = slices.Compact(slices.Sorted(slices.Values(s.Caveats)))
 	if s.Report == nil {
 		return s.concludeUnrecorded(r.ReplayCommand(s.trial.seed), r.applicationName())
 	}

@@ -185,7 +185,7 @@ func (r *suiteRunner) evidenceOf(s *session) (evidence, error) {
 	return e, cmp.Or(quotesErr, timeoutsErr, testsErr)
 }
 
-// triage classifies a run with faults, warns of its omissions, and returns the evidence on it.
+// triage classifies a run with faults, remarks on its omissions, and returns the evidence on it.
 func (r *suiteRunner) triage(s *session) (evidence, error) {
 	if err := r.judgeDuplicates(s); err != nil {
 		return evidence{}, err
@@ -194,24 +194,23 @@ func (r *suiteRunner) triage(s *session) (evidence, error) {
 	if err != nil {
 		return e, err
 	}
-	s.Caveats = append(s.Caveats, r.omissions(s, e)...)
+	r.remarkOnOmissions(s, e)
 	r.observed.Store(fmt.Sprint(e.faults), e)
 	return e, r.assignClass(s, e)
 }
 
-// omissions returns warnings about the parts of the suite that a run may seem to cover, but does not.
-func (r *suiteRunner) omissions(s *session, e evidence) (warnings []string) {
+// remarkOnOmissions names the parts of the suite that a run may seem to cover, but does not.
+func (r *suiteRunner) remarkOnOmissions(s *session, e evidence) {
 	if e.swallowed != "" && !e.failed {
-		warnings = append(warnings, swallowedError+", which no test noticed: "+e.swallowed)
+		s.Remarks.Add(checker.SwallowedError, swallowedError+", which no test noticed: "+e.swallowed)
 	}
 	if n := r.counts.SkippedForDDL; n > 0 && r.EachCommit && r.test == nil {
-		warnings = append(warnings, fmt.Sprintf("not tested: %s with both DDL and writes of rows; add -ddl", checker.Plural(int(n), "commit")))
+		s.Remarks.Add(checker.NotReached, fmt.Sprintf("not tested: %s with both DDL and writes of rows; add -ddl", checker.Plural(int(n), "commit")))
 	}
 	onlyKnownFailures := s.exit != nil && s.Verdicts[0].Valid == checker.OK
 	if onlyKnownFailures && e.shortened {
-		warnings = append(warnings, "not tested: whether the suite ran to its end. It had only its known failures, but fewer statements or commits than without faults")
+		s.Remarks.Add(checker.ShortenedSuite, "the suite may not have run to its end: it had only its known failures, but fewer statements or commits than without faults")
 	}
-	return warnings
 }
 
 // assignClass sets the class of a run that has not passed, and adjusts its verdicts to that class.
@@ -255,14 +254,14 @@ func (r *suiteRunner) assignClass(s *session, e evidence) error {
 	case d.class == run.ClassDelay && (r.EachRace || r.Findings):
 		v.Valid, v.Unjudged = checker.OK, true
 		s.triage.Group, s.onlyDelayed = d.reason, true
-		s.Caveats = append(s.Caveats, "a test that a mere delay fails cannot show a race: try a shorter -hold")
+		s.Remarks.Add(checker.NotReached, "a test that a mere delay fails cannot show a race: try a shorter -hold")
 	case r.Findings && d.class == run.ClassUnexplained:
 		v.Valid = checker.Unknown
 	case r.Findings && d.class == run.ClassError:
 		v.Valid, v.Unjudged = checker.OK, true
 		if r.CheckCommand == "" && !slices.ContainsFunc(s.Verdicts, func(v checker.Verdict) bool { return v.Check == checkAlways }) {
 			s.untested = true
-			s.Caveats = append(s.Caveats, "a test that ends with an injected error does not check the data that it leaves: use -always or -check")
+			s.Remarks.Add(checker.NotReached, "a test that ends with an injected error does not check the data that it leaves: use -always or -check")
 		}
 	}
 	return nil

@@ -84,7 +84,7 @@ func (t *trial) startOnServer() (database, error) {
 
 func (d serverDatabase) finish(s *session) error {
 	s.Result = *d.Stop()
-	s.Caveats = slices.Concat(s.Caveats, d.copy.Refusals())
+	s.Remarks.Add(checker.Detail, d.copy.Refusals()...)
 	if s.trial.isSetup {
 		return nil
 	}
@@ -122,15 +122,16 @@ func (d replayCopy) Close() error {
 func (s *session) concludeUnrecorded(again, application string) (*run.Result, error) {
 	r := &run.Result{Seed: s.trial.seed, Wall: int64(s.wall), Trace: run.NoTrace, Faults: inject.FaultCounts(s.Injections), Obligations: s.Obligations, Triage: s.triage}
 	if server := s.trial.server; server != nil {
-		r.Topology, r.Caveats = "PostgreSQL "+server.Version, []string{upstreamCaveat}
+		r.Topology = "PostgreSQL " + server.Version
+		s.Remarks.Add(checker.Detail, upstreamCaveat)
 		for _, v := range s.Verdicts { // a statement may have the password as a value
 			for i := range v.Details {
 				v.Details[i] = server.Scrub(v.Details[i])
 			}
 		}
 	}
-	r.Caveats = append(r.Caveats, s.Caveats...)
-	r.Warnings, r.Goals = r.Caveats, s.Goals
+	r.Goals, s.Verdicts = s.Goals, checker.Settle(s.Verdicts, s.Remarks, s.trial.config.Waive)
+	r.ShowRemarks(s.Remarks.With(s.Verdicts...), s.trial.config.Waive)
 	for _, v := range s.Verdicts {
 		shown := run.Verdict{Check: v.Check, Verdict: v.Valid.String(), Liveness: v.Check == checkTimeout, Unjudged: v.Unjudged, Summary: v.Summary}
 		shown.Anomalies = guarantee.AnomaliesOf(&v)
@@ -148,7 +149,7 @@ func (s *session) concludeUnrecorded(again, application string) (*run.Result, er
 	r.Sketch = s.raceSketch()
 	page := report.Report{
 		Title: "A test suite on " + cmp.Or(r.Topology, "the simulated database"), Scenario: "exec", Seed: r.Seed, WallTime: s.wall, SimTime: s.wall,
-		Verdicts: s.Verdicts, Judged: r.JudgedVerdicts(), Faults: inject.ReportRows(s.Injections), Warnings: r.Warnings, Reproduce: again, Race: r.Sketch, Circumstances: &r.Circumstances,
+		Verdicts: s.Verdicts, Judged: r.JudgedVerdicts(), Faults: inject.ReportRows(s.Injections), Warnings: slices.Concat(r.Warnings, r.Remarks), Reproduce: again, Race: r.Sketch, Circumstances: &r.Circumstances,
 	}
 	r.Files = []string{filepath.Join(s.dir, "index.html")}
 	return r, page.Write(s.dir)

@@ -34,6 +34,7 @@ func readRepository(t *testing.T) *checkout {
 var productName = regexp.MustCompile(strings.Join([]string{
 	`filepath\.Join\([^"]+, "NAME"`, // the folder in the user's cache
 	`NAME/coverage in the user's cache`,
+	`NAME/node-secret`,
 	`ownModule += "NAME"`, // the WebAssembly module from which guests import
 }, "|"))
 

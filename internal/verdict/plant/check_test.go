@@ -86,7 +86,7 @@ func TestCustom(t *testing.T) {
 			last = fmt.Sprint(h.Ops)
 			return c.check(h, calls)
 		})
-		warning := strings.Join(checker.SensitivityWarnings(vs), "")
+		warning := remarksOf(vs)
 		if checker.Worst(vs...) != checker.OK || !strings.Contains(warning, c.warning) || (warning == "") != (c.warning == "") {
 			t.Errorf("%s: %v, warning %q", c.name, vs, warning)
 		}
@@ -94,4 +94,11 @@ func TestCustom(t *testing.T) {
 			t.Errorf("%s: the history has changed, or was not the last that the check got", c.name)
 		}
 	}
+}
+
+func remarksOf(vs []checker.Verdict) (text string) {
+	for _, r := range (checker.Remarks{}).With(vs...) {
+		text += r.Text
+	}
+	return text
 }

@@ -36,20 +36,20 @@ func Custom(h *history.History, check func(*history.History) []checker.Verdict) 
 	// The real history also comes last. That is the control of the trials, and a check that saves
 	// its argument or writes a file ends with the real one.
 	again := checker.Worst(judge(h, "")...)
-	var warning string
+	topic, gap := checker.InsensitiveCheck, ""
 	switch {
 	case again == checker.Violation || again == checker.Unknown:
-		warning = "rejects a history that it accepted before, so it could not be tested; make it depend only on its argument, or set CheckOnce"
+		gap = "rejects a history that it accepted before, so it could not be tested; set CheckOnce if it has side effects"
 	case noticed:
 		return tested
 	case panicked:
-		warning = "reported no violation for any corrupted history, and panicked on some; make it return a violation instead"
+		topic, gap = checker.Detail, "reported no violation for any corrupted history, and panicked on some; make it return a violation instead"
 	case len(missed) == 0:
-		warning = "could not be tested, because the history has no result to corrupt; record what the operations return"
+		topic, gap = checker.Detail, "could not be tested, because the history has no result to corrupt; record what the operations return"
 	default:
-		warning = "accepted every corrupted history (" + strings.Join(missed, ", ") + "), so it may be unable to fail; make the clients read what they write, and Check compare the results"
+		gap = "accepted every corrupted history (" + strings.Join(missed, ", ") + "), so it may be unable to fail"
 	}
-	verdicts[0].Sensitivity = &checker.Sensitivity{Warning: "the system's Check " + warning}
+	verdicts[0].Remarks.Add(topic, "the system's Check "+gap)
 	return verdicts
 }
 

@@ -92,8 +92,8 @@ func TestCustomKeepsVerdicts(t *testing.T) {
 		{checker.Verdict{Check: "mine", Valid: checker.OK}, "no result to corrupt"},
 	} {
 		vs := Custom(parse("info: w x 1"), func(*history.History) []checker.Verdict { return []checker.Verdict{c.verdict} })
-		warning := strings.Join(checker.SensitivityWarnings(vs), "")
-		if vs[0].String() != c.verdict.String() || !strings.Contains(warning, c.warning) || (warning == "") != (c.warning == "") {
+		warning := remarksOf(vs)
+		if vs[0].Valid != c.verdict.Valid || !strings.Contains(warning, c.warning) || (warning == "") != (c.warning == "") {
 			t.Errorf("%v became %v with the warning %q", c.verdict, vs, warning)
 		}
 	}

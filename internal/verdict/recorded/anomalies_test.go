@@ -55,7 +55,7 @@ func TestAllowedAnomalies(t *testing.T) {
 		{"list-append", readSkew + "; c: r z = []" + manyReads, only("-G-single"), ok, "ignored: G-single"},
 		{"list-append", readSkew + manyReads, only("internal"), ok, "ignored: G-single"},
 		{"list-append", readSkew + manyReads, Options{Consistency: "consistent-view", Anomalies: "-G-single"}, ok, "ignored: G-single"},
-		{"list-append", readSkew + ", r z = [9]", Options{Anomalies: "-G-single", Partial: true}, ok, "ignored: G-single;"},
+		{"list-append", readSkew + ", r z = [9]", Options{Anomalies: "-G-single", Incomplete: true}, ok, "ignored: G-single;"},
 		// The model allows the long fork, and -anomalies the read skew.
 		{"list-append", readSkew + "; " + longFork, Options{Consistency: "consistent-view", Anomalies: "-G-single"}, unknown, "may hide other"},
 	})
@@ -95,12 +95,12 @@ func TestNamedModels(t *testing.T) {
 	})
 }
 
-// A value that no operation wrote may be the initial one, unless most reads after an overwrite return it.
+// A value that no operation wrote may be the initial one, unless the key was absent.
 func TestUnwrittenValues(t *testing.T) {
 	weak := Options{Consistency: "read-committed", Partial: true}
 	checkVerdicts(t, []verdictCase{
-		{"rw-register", "r y = nil; w x 1; r x = 1; r x = 9", weak, ok, ""},
-		{"rw-register", "r x = 9; r x = 9; r x = 9; w x 1; r x = 1; r x = 9; r x = 9", weak, unknown, "initial values cannot explain"},
+		{"rw-register", "r y = nil; w x 1; r x = 1; r x = 9", weak, unknown, "unwritten-value"},
+		{"rw-register", "r x = nil; w x 1; r x = 1; r x = 9", weak, violation, "garbage-read"},
 	})
 }
 

@@ -1,7 +1,9 @@
 package recorded
 
 import (
+	"cmp"
 	"fmt"
+	"math/big"
 	"slices"
 	"sort"
 	"strings"
@@ -32,11 +34,9 @@ func bank(h *history.History, o Options, debts bool) []checker.Verdict {
 func oneBank(h *history.History, o Options, debts bool) []checker.Verdict {
 	accounts := accountsOf(h)
 	total, first := firstTotal(h, len(accounts))
-	if o.HasTotal {
-		total = o.Total
-	}
-	v := txn.Bank(h, txn.BankOptions{Accounts: accounts, Total: total, NegativeAllowed: debts})
-	if v.Valid == checker.Violation && first != nil && !o.HasTotal && !slices.Contains(v.Figures[0].Ops, first.ID) {
+	total = cmp.Or(o.Total, total, new(big.Rat))
+	v := txn.Bank(h, txn.BankOptions{Accounts: accounts, ExactTotal: total, NegativeAllowed: debts})
+	if v.Valid == checker.Violation && first != nil && o.Total == nil && !slices.Contains(v.Figures[0].Ops, first.ID) {
 		v.Details[0] += "\nThe first read of all accounts set the total:\n  " + first.String()
 	}
 	if first == nil {
@@ -49,7 +49,7 @@ func oneBank(h *history.History, o Options, debts bool) []checker.Verdict {
 	if o.Partial && v.Valid == checker.Vacuous {
 		// The file has reads, and for want of transfers they prove little.
 		v.Valid = checker.OK
-		v.Summary = fmt.Sprintf("no read contradicts a total of %d; warning: reads of all accounts: %d, transfers: %d", total, v.Count("reads of all accounts"), v.Count("transfers"))
+		v.Summary = fmt.Sprintf("no read contradicts a total of %s; reads of all accounts: %d, transfers: %d", total.RatString(), v.Count("reads of all accounts"), v.Count("transfers"))
 	}
 	return []checker.Verdict{v}
 }
@@ -81,7 +81,7 @@ func accountsOf(h *history.History) (accounts []string) {
 }
 
 // firstTotal returns the first acknowledged read of all accounts, or nil, and the sum that it found.
-func firstTotal(h *history.History, accounts int) (total int64, first *history.Op) {
+func firstTotal(h *history.History, accounts int) (total *big.Rat, first *history.Op) {
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		if op.Outcome != history.OK || first != nil && op.Return >= first.Return {
@@ -96,14 +96,15 @@ func firstTotal(h *history.History, accounts int) (total int64, first *history.O
 
 // sumOf adds up what an operation found before it wrote, and tells whether it read
 // all accounts. A scan that does not say what it covered covered all.
-func sumOf(op *history.Op, accounts int) (sum int64, all bool) {
+func sumOf(op *history.Op, accounts int) (sum *big.Rat, all bool) {
+	sum = new(big.Rat)
 	found, own := map[string]bool{}, map[string]bool{}
 	add := func(key string, v history.Value) {
 		if found[key] || own[key] || v.IsNone() {
 			return
 		}
-		n, _ := v.Int()
-		sum += n
+		n, _ := v.Number()
+		sum.Add(sum, n)
 		found[key] = true
 	}
 	for _, a := range op.Actions {

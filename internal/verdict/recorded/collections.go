@@ -301,3 +301,19 @@ func judgeQueue(h *history.History, o Options) []checker.Verdict {
 	}
 	return judgeKV(single, o)
 }
+
+// withoutDuplicates returns a history whose reads have each element once.
+func withoutDuplicates(h *history.History) *history.History {
+	out := *h
+	out.Ops = slices.Clone(h.Ops)
+	for i := range out.Ops {
+		op := &out.Ops[i]
+		op.Actions = slices.Clone(op.Actions)
+		for j, a := range op.Actions {
+			if a.F == history.Read && a.Result.Kind() == history.ListKind {
+				op.Actions[j].Result = a.Result.WithList(slices.Compact(slices.Sorted(slices.Values(a.Result.List()))))
+			}
+		}
+	}
+	return &out
+}

@@ -49,7 +49,21 @@ func judgeRevisions(h *history.History) []checker.Verdict {
 	return conclude(checker.Verdict{Check: "revisions"}, fs, checker.Plural(len(byCall), "response")+" with revisions in real-time order", "", true)
 }
 
-// ignoredStep describes a step of an operation that the model does not check, or returns "".
+// unjudgedStep describes a step that could break the model's promise and is not checked, or returns "".
+func (m Model) unjudgedStep(op *history.Op, a history.Action) string {
+	switch {
+	case op.Outcome != history.OK:
+	case m.Name == "sequential" && a.F == history.Scan:
+		return "scans"
+	case m.isOneOf("set-full", "broadcast", "sequential") && !a.F.Writes() && len(op.Actions) > 1:
+		return "reads inside transactions"
+	case m.Name == "fifo-queue" && len(op.Actions) == 1 && a.Result.Kind() == history.ListKind:
+		return "order and completeness of a drain"
+	}
+	return ""
+}
+
+// ignoredStep describes a step about which the model promises nothing, or returns "".
 func (m Model) ignoredStep(op *history.Op, a history.Action, lastRead *history.Op) string {
 	read := !a.F.Writes() && op.Outcome == history.OK
 	switch {
@@ -61,14 +75,8 @@ func (m Model) ignoredStep(op *history.Op, a history.Action, lastRead *history.O
 		return "writes"
 	case m.Name == "sequential" && a.F.Writes():
 		return "values and outcomes of writes"
-	case m.Name == "sequential" && a.F == history.Scan:
-		return "scans"
-	case slices.Contains([]string{"set-full", "broadcast", "sequential"}, m.Name) && read && len(op.Actions) > 1:
-		return "reads inside transactions"
 	case m.Name == "counter" && a.F == history.Increment && a.Result.Kind() == history.IntKind:
 		return "results of increments, except for their order"
-	case m.Name == "fifo-queue" && len(op.Actions) == 1 && a.Result.Kind() == history.ListKind:
-		return "order and completeness of a drain"
 	case m.Shape == history.Accounts && a.F == history.Increment:
 		return "which accounts a transfer changes"
 	}

@@ -39,14 +39,17 @@ func foundOtherValue(op *history.Op) bool {
 	return !a.Result.IsNone() && !a.Result.Equal(a.Expect)
 }
 
+// mayHaveCompared reports whether a compare-and-set has failed with an error that mentions its condition.
+func mayHaveCompared(op history.Op) bool {
+	return failedCAS(&op) && slices.ContainsFunc([]string{"condition", "compar", "mismatch"}, func(word string) bool { return strings.Contains(strings.ToLower(op.Err), word) })
+}
+
 // checkCASErrors returns an error if a violation of etcd-register depends on a failed
 // compare-and-set whose error does not say that it compared, such as a refused connection.
 func (m Model) checkCASErrors(h *history.History, judge func(*history.History) []checker.Verdict) error {
 	isAmbiguous := func(op history.Op) bool {
-		text := strings.ToLower(op.Err)
-		compared := slices.ContainsFunc([]string{"condition", "compar", "mismatch"}, func(word string) bool { return strings.Contains(text, word) })
-		hasError := text != "" && text != history.Fail.String()
-		return failedCAS(&op) && hasError && !compared
+		hasError := op.Err != "" && strings.ToLower(op.Err) != history.Fail.String()
+		return failedCAS(&op) && hasError && !mayHaveCompared(op)
 	}
 	if m.Name != "etcd-register" {
 		return nil
@@ -62,6 +65,25 @@ func (m Model) checkCASErrors(h *history.History, judge func(*history.History) [
 	return &OpError{h.Ops[first].ID,
 		fmt.Sprintf("the history is invalid only if a compare-and-set that failed with an error such as %s found another value", h.Ops[first].Err),
 		fmt.Sprintf("use -model cas-register, and write the error %q for those that did", history.ConditionFailed)}
+}
+
+// checkUnknownErrors returns a remark if a pass depends on what the errors of failed compare-and-sets mean.
+func (m Model) checkUnknownErrors(h *history.History, o Options, judge func(*history.History, Options) []checker.Verdict) (remarks checker.Remarks) {
+	first := slices.IndexFunc(h.Ops, mayHaveCompared)
+	if first < 0 || m.Name == "etcd-register" {
+		return nil
+	}
+	compared := *h
+	compared.Ops = slices.Clone(h.Ops)
+	for i := range compared.Ops {
+		if op := &compared.Ops[i]; mayHaveCompared(*op) {
+			op.Err = history.ConditionFailed
+		}
+	}
+	if checker.Worst(judge(&compared, o)...) != checker.OK {
+		remarks.Add(checker.AmbiguousFailure, fmt.Sprintf("the history passes only if a compare-and-set that failed with an error such as %q has observed nothing; write %q if it found another value", h.Ops[first].Err, history.ConditionFailed))
+	}
+	return remarks
 }
 
 // unknownErrors returns a warning for each way in which the checkers had to guess what an error means.

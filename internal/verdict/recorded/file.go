@@ -37,6 +37,12 @@ func Open(path string, stdin io.Reader, format history.Format, shape history.Sha
 func OpenRenamed(path string, stdin io.Reader, format history.Format, shape history.Shape, renaming history.Renaming) (*File, error) {
 	f := &File{Path: path, Format: format}
 	in := stdin
+	if clients := etcdClients(path); clients != nil {
+		return f, f.readEtcdReport(clients)
+	}
+	if report := filepath.Dir(filepath.Dir(path)); filepath.Base(path) == etcdFile && len(etcdClients(report)) > 1 {
+		return f, fmt.Errorf("has the operations of only one client of etcd; name the folder %s", report)
+	}
 	if path != Stdin {
 		var err error
 		if f.Path, err = Locate(path); err != nil {
@@ -67,6 +73,32 @@ func OpenRenamed(path string, stdin io.Reader, format history.Format, shape hist
 	return f, err
 }
 
+// etcdFile has the operations of one client in a report of etcd's robustness tests.
+const etcdFile = "operations.json"
+
+// etcdClients returns the files of the clients if a folder is such a report.
+func etcdClients(folder string) (files []string) {
+	found, _ := fs.Glob(os.DirFS(folder), "client-*/"+etcdFile+"*")
+	for _, name := range found {
+		files = append(files, filepath.Join(folder, name))
+	}
+	return files
+}
+
+func (f *File) readEtcdReport(files []string) (err error) {
+	var file *os.File
+	defer func() { file.Close() }()
+	f.Format = history.Operations
+	f.History, err = history.ReadEtcdReport(files, func(name string) (_ *history.Text, err error) {
+		file.Close()
+		if file, err = os.Open(name); err != nil {
+			return nil, unreadable(err)
+		}
+		return history.NewText(file)
+	})
+	return err
+}
+
 // skewed reads from the results of a run, if there are any, whether clocks were out of
 // bounds.
 func skewed(results string) bool {
@@ -88,7 +120,7 @@ func unreadable(err error) error {
 
 // The files that hold the history of a folder, the best first: runs of ours keep the
 // first two, and Jepsen all of the others.
-var historyFiles = []string{"history.jsonl", "history.edn", "history.json", "history.txt", "jepsen.log", "operations.json"}
+var historyFiles = []string{"history.jsonl", "history.edn", "history.json", "history.txt", "jepsen.log", etcdFile}
 
 // Locate finds the file with the history where a folder is named: in it, or else in
 // the latest test of a store.

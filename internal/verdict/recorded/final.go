@@ -146,7 +146,7 @@ func (e *ending) mayBecome(first, second keyAction, set bool) bool {
 	})
 }
 
-// requireFinalReads makes a pass unknown if all final reads of a key failed, and warns if some did.
+// requireFinalReads makes a pass unknown if all final reads of a key failed, and remarks if some did.
 // If unmarked is set, every read that follows the writes is final in a history without marks.
 func requireFinalReads(h *history.History, v *checker.Verdict, unmarked bool) {
 	failed := 0
@@ -171,7 +171,7 @@ func requireFinalReads(h *history.History, v *checker.Verdict, unmarked bool) {
 		return
 	}
 	if failed > 0 {
-		v.Summary += "; warning: " + checker.Plural(failed, "final read") + " failed"
+		v.Remarks.Add(checker.Detail, checker.Plural(failed, "final read")+" failed")
 	}
 }
 
@@ -201,13 +201,12 @@ func requireConvergence(h *history.History, v *checker.Verdict) {
 
 // judgeDecrease checks the last read of a counter that only grows, if it follows all writes. The bounds
 // allow it to lack an increment of unknown outcome, even if an earlier read had it. That is
-// a violation once the system has converged, and otherwise a warning.
+// a violation once the system has converged, and otherwise unjudged.
 func judgeDecrease(h *history.History, v *checker.Verdict) {
 	isDecrement := func(w keyAction) bool {
 		by, _ := w.Arg.Int()
 		return by < 0
 	}
-	warning := ""
 	for _, e := range endingsOf(h) {
 		reads := slices.DeleteFunc(e.reads, func(r keyAction) bool { return r.Outcome != history.OK })
 		if len(reads) == 0 || slices.ContainsFunc(e.writes, isDecrement) {
@@ -226,7 +225,6 @@ func judgeDecrease(h *history.History, v *checker.Verdict) {
 			*v = conclude(*v, []checker.Finding{finding(e.key, fell+".", last.Op, reads[higher].Op)}, "", "", true)[0]
 			return
 		}
-		warning = "; warning: " + fell
+		v.Remarks.Add(checker.UnsettledRead, fell)
 	}
-	v.Summary += warning
 }

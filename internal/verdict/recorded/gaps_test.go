@@ -42,9 +42,9 @@ func TestDoubtfulHistories(t *testing.T) {
 	}{
 		{"kafka", skipAfter(unanswered("fail", "1 assign [1]")), violation, "poll skip"},
 		{"kafka", skipAfter(unanswered("fail", "1 subscribe [1]")), violation, "poll skip"},
-		{"kafka", skipAfter(serially("1 assign [1]")), ok, "not checked: 1 skip"},
-		{"kafka", skipAfter(unanswered("fail", "1 poll [[:poll]]")), ok, "not checked: 1 skip"},
-		{"kafka", parts{send(0, 0), send(0, 2), send(1, 1), pollAll}, ok, "order between producers"},
+		{"kafka", skipAfter(serially("1 assign [1]")), ok, "remark: 1 skip"},
+		{"kafka", skipAfter(unanswered("fail", "1 poll [[:poll]]")), ok, "remark: 1 skip"},
+		{"kafka", parts{send(0, 0), send(0, 2), send(1, 1), pollAll}, ok, "producers are not ordered"},
 		{"kafka", parts{send(0, 0), send(1, 1), send(0, 2), pollAll, serially("2 assign [1]"), pollAll}, ok, ""},
 		{"bank", transfer(":to 0 :amount 1"), vacuous, "moves money"},
 		{"bank", transfer(":to 1 :amount 0"), vacuous, "moves money"},
@@ -57,16 +57,16 @@ func TestDoubtfulHistories(t *testing.T) {
 		{"monotonic", parts{serially("0 add 1", "0 add 2", "1 read [{:val 1 :sts 0} {:val 2 :sts 0}]")}, vacuous, "the timestamp 0"},
 		{"sequential", subkeys(`"1_1" "1_0"`), ok, ""},
 		{"sequential", subkeys(`"1_1" "7_0"`), violation, "another key"},
-		{"sequential", subkeys(`"1_1" "0_1"`), ok, "right subkey"},
+		{"sequential", subkeys(`"1_1" "0_1"`), checker.Unknown, "right subkey"},
 		{"watch", parts{inSequence(unwatched...)}, unknown, "only 1 of 10"},
 		{"watch", parts{inSequence(unwatched[:4]...)}, ok, "no watcher received 2 of the 3"},
 		{"watch", resumeAfter(2, `["k",[3,3]]`), ok, "skipped k = 2"},
 		{"watch", resumeAfter(1, `["k",[2,2]],["k",[3,3]]`), ok, ""},
 		{"total-queue", parts{serially("0 enqueue 1", "1 drain [1]", "0 enqueue 2")}, unknown, "end the test with a drain"},
 		{"total-queue", parts{serially("0 enqueue 1", "0 enqueue 2", "1 drain [1]")}, violation, "2 was never"},
-		{"fifo-queue", parts{queue, unanswered("fail", "1 dequeue nil, :error :empty")}, ok, "record them as :ok"},
+		{"fifo-queue", parts{queue, unanswered("fail", "1 dequeue nil, :error :empty")}, checker.Unknown, "record them as :ok"},
 		{"fifo-queue", parts{queue, serially("1 dequeue nil")}, violation, ""},
-		{"lease", parts{ungranted}, ok, "such as lease 6"},
+		{"lease", parts{ungranted}, checker.Unknown, "such as lease 6"},
 	} {
 		vs, err := judge(c.model, slices.Concat(c.text...), Options{})
 		text := fmt.Sprint(vs)

@@ -19,19 +19,19 @@ func TestIgnoredInput(t *testing.T) {
 		{"cas-register", "cas x 1 → 2 = 1", "result of cas (1)"},
 		{"register", "fail: r x = 1", "results of unsuccessful operations (1)"},
 		{"register", "final: r x = nil", "field :final? (1)"},
-		{"register", "stale: r x = nil", "reads of the past (1)"},
-		{"register", "w x 1, w y 1", "atomicity of operations on several keys (1)"},
+		{"register", "stale: r x = nil", "unjudged reads of the past (1)"},
+		{"register", "w x 1, w y 1", "unjudged atomicity of operations on several keys (1)"},
 		{"kv", "ts=1: w x 1", "timestamps of operations (1)"},
 		{"rw-register", "stale: r x = nil, r y", "reads without a result (1)"},
 		{"kafka", "assign: ; a: ", "operations without steps (1)"},
-		{"kafka", "append x 1 = 0, append y 1 = 0", "isolation between transactions of several steps (1)"},
+		{"kafka", "append x 1 = 0, append y 1 = 0", ""},
 		{"counter", "inc x 1 = 1", "results of increments, except for their order (1)"},
 		{"pn-counter", "r x = 0; final: r x = 0", "reads without :final? true (1)"},
 		{"monotonic", "10-50: r x = {}; b: r x = 5", "reads other than the last (1)"},
 		{"monotonic", "w x 1", "writes (1)"},
-		{"sequential", "w x 1; scan = {}", "scans (1), values and outcomes of writes (1)"},
-		{"set-full", "add x 1, r x = [1]", "reads inside transactions (1)"},
-		{"fifo-queue", "deq x = []", "order and completeness of a drain (1)"},
+		{"sequential", "w x 1; scan = {}", "values and outcomes of writes (1), unjudged scans (1)"},
+		{"set-full", "add x 1, r x = [1]", "unjudged reads inside transactions (1)"},
+		{"fifo-queue", "deq x = []", "unjudged order and completeness of a drain (1)"},
 		{"bank", "inc x 1", "which accounts a transfer changes (1)"},
 		{"lease", "del x 1", ""},
 		{"watch", "del x = 1", ""},
@@ -39,8 +39,12 @@ func TestIgnoredInput(t *testing.T) {
 		{"bank", "ts=1 stale: w s01/acct/0 1, w s01/reg/0 1", "steps on the keys */reg (1)"},
 	} {
 		m, h := must(Find(c.model)), parse(c.history)
-		if _, err := m.Judge(h, defaults); err != nil || strings.Join(m.Ignored(h), ", ") != c.want {
-			t.Errorf("%s, %q: ignores %q, want %q; error %v", c.model, c.history, m.Ignored(h), c.want, err)
+		got := m.Ignored(h)
+		for _, what := range m.account(h).unjudged.List() {
+			got = append(got, "unjudged "+what)
+		}
+		if _, err := m.Judge(h, defaults); err != nil || strings.Join(got, ", ") != c.want {
+			t.Errorf("%s, %q: ignores %q, want %q; error %v", c.model, c.history, got, c.want, err)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func (m Model) allowForMissing(h *history.History, o Options, judge func(*histor
 	verdicts := judge(h, o)
 	switch {
 	case checker.Worst(verdicts...) != checker.Violation:
-		verdicts[0].Summary += "; warning: " + assumed
+		verdicts[0].Remarks.Add(checker.Detail, assumed)
 	case !conclusive:
 		return excuse(verdicts)
 	}

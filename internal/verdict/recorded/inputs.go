@@ -3,6 +3,7 @@ package recorded
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -117,7 +118,7 @@ func (m Model) inputs() inputs {
 	case "monotonic":
 		return inputs{steps{r: {result: rows}, add: {arg: scalar | missing}}, partialOption}
 	case "kafka":
-		return inputs{steps{app: {arg: scalar, result: scalar | missing}, scan: {result: rows}}, partialOption}
+		return inputs{steps{app: {arg: scalar, result: scalar | missing}, scan: {result: rows}}, atomicKeys | failedResults | partialOption}
 	case "watch", "lease":
 		const all = missing | anyValue | rows // their packages validate the values
 		in := inputs{steps{r: {arg: all, result: all}, w: {arg: all, result: all}, del: {result: all}}, atomicKeys | partialOption}
@@ -141,9 +142,10 @@ func (e *OpError) Error() string { return e.What }
 // ledger accounts for the fields of one history.
 type ledger struct {
 	inputs
-	model   string
-	ignored history.Ignored
-	refused *OpError // the first
+	model string
+	// ignored cannot change the verdict. unjudged could, and leaves a pass unknown.
+	ignored, unjudged history.Ignored
+	refused           *OpError // the first
 }
 
 func (l *ledger) refuse(op *history.Op, what, remedy string) {
@@ -152,7 +154,7 @@ func (l *ledger) refuse(op *history.Op, what, remedy string) {
 	}
 }
 
-// Ignored returns what a history contains and the model does not check, each with its count.
+// Ignored returns what a history contains that cannot change the verdict, each with its count.
 func (m Model) Ignored(h *history.History) []string { return m.account(h).ignored.List() }
 
 // IgnoredOptions returns the flags of simulate check that are set in o and that the model does not
@@ -192,14 +194,18 @@ func (m Model) inputsFor(own bool) inputs {
 // account compares each field of a history with the model's inputs.
 func (m Model) account(h *history.History) *ledger {
 	own := m.own(h) != nil
-	l := &ledger{inputs: m.inputsFor(own), model: m.Name, ignored: history.Ignored{}}
+	l := &ledger{inputs: m.inputsFor(own), model: m.Name, ignored: history.Ignored{}, unjudged: history.Ignored{}}
 	lastReads := lastAcknowledgedReads(h)
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		l.operation(op)
+		if op.Etcd == nil || op.Etcd.Revision == 0 && op.Outcome == history.OK { // judgeEtcdStore checks the others whole
+			l.operation(op)
+		}
 		for _, a := range op.Actions {
 			if own && !slices.Contains(ownParts(m.Name), partOf(a.Key)) {
 				l.ignored["steps on the keys */"+partOf(a.Key)]++
+			} else if what := m.unjudgedStep(op, a); what != "" && !own {
+				l.unjudged[what]++
 			} else if what := m.ignoredStep(op, a, lastReads[a.Key]); what != "" && !own {
 				l.ignored[what]++
 			} else {
@@ -208,7 +214,9 @@ func (m Model) account(h *history.History) *ledger {
 		}
 	}
 	if own {
-		l.refused = nil // the run has checked these operations in the same way
+		// The run has checked these operations in the same way.
+		maps.Copy(l.ignored, l.unjudged)
+		l.refused, l.unjudged = nil, nil
 	}
 	return l
 }
@@ -223,17 +231,15 @@ func (l *ledger) operation(op *history.Op) {
 	if len(op.Actions) == 0 && op.Kind != history.Assign && op.Kind != history.Subscribe {
 		l.ignored["operations without steps"]++
 	}
-	if l.model == "kafka" && len(op.Actions) > 1 {
-		l.ignored["isolation between transactions of several steps"]++
-	} else if !l.has(atomicKeys) && slices.ContainsFunc(op.Actions, func(a history.Action) bool { return a.Key != op.Actions[0].Key }) {
-		l.ignored["atomicity of operations on several keys"]++
+	if !l.has(atomicKeys) && slices.ContainsFunc(op.Actions, func(a history.Action) bool { return a.Key != op.Actions[0].Key }) {
+		l.unjudged["atomicity of operations on several keys"]++
 	}
 	switch {
 	case !op.Stale:
 	case writes(op):
 		l.refuse(op, "writes, but is marked stale", "mark only historical reads as stale")
 	case l.has(skipsStale):
-		l.ignored["reads of the past"]++
+		l.unjudged["reads of the past"]++
 	case !l.has(checksStale):
 		l.refuse(op, "is marked stale, but the model "+l.model+" would check it as a current read", "remove the mark or the operation")
 	}

@@ -66,7 +66,7 @@ func parsed(text string, format history.Format, shape history.Shape) string {
 	}
 	var b []byte
 	for i := range h.Ops {
-		b = fmt.Appendln(history.AppendJSON(b, &h.Ops[i]), h.Ops[i].Revision)
+		b = fmt.Appendln(history.AppendJSON(b, &h.Ops[i]), h.Ops[i].Revision, h.Ops[i].Etcd)
 	}
 	return fmt.Sprint(string(b), h.Ignored)
 }

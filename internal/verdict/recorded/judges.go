@@ -18,6 +18,9 @@ func search(o Options) checker.Options {
 // judgeRegisters sweeps along timestamps where the history has some, and searches
 // where it has none.
 func judgeRegisters(h *history.History, o Options) []checker.Verdict {
+	if hasLargeNumbers(h) {
+		return []checker.Verdict{{Check: "register", Valid: checker.Unknown, Summary: "increments of registers must stay within 64 bits; use -model counter"}}
+	}
 	if timed(h) {
 		return checker.Registers(h, search(o)).Verdicts
 	}
@@ -51,15 +54,16 @@ func judgeSet(h *history.History, o Options) []checker.Verdict {
 }
 
 // judgeCounter checks a counter. A run without a read after the last increment is vacuous, but the
-// history of another tool passes with a warning.
+// history of another tool may pass.
 func judgeCounter(h *history.History, o Options) []checker.Verdict {
-	if mayOverflow(h, o) {
-		return []checker.Verdict{{Check: "counter", Valid: checker.Unknown, Summary: "the sum of the increments can exceed 64 bits; use smaller amounts"}}
+	if mayOverflow(h, o) || hasLargeNumbers(h) {
+		return judgeLargeCounter(h, o)
 	}
 	v := checker.Counter(h, checker.Options{SkewExceeded: o.Skewed, Initial: o.initialValue(), MissingIncrements: o.missingIncrements})
 	if n := v.Count("additions acknowledged"); o.Partial && v.Valid == checker.Vacuous && n > 0 {
 		v.Valid = checker.OK
-		v.Summary = fmt.Sprintf("no read contradicts %d increments; warning: no read follows the last one, so a loss would go unnoticed", n)
+		v.Summary = fmt.Sprintf("no read contradicts %d increments", n)
+		v.Remarks.Add(checker.Detail, "no read follows the last increment") // -min-read-back limits how many are unread
 	}
 	if v.Valid == checker.OK && !o.Incomplete {
 		judgeDecrease(h, &v)

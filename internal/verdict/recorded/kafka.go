@@ -32,13 +32,14 @@ type logs struct {
 
 // judgeKafka checks append-only logs for the anomalies of Maelstrom's and Jepsen's kafka workload.
 // Offsets may be sparse, and polls may lag, so a gap counts only if some client saw a message in it.
-// A pass warns of what that workload allows, but a stricter log would not.
+// A pass remarks on what that workload allows, but a stricter log would not.
 func judgeKafka(h *history.History, _ Options) []checker.Verdict {
 	l := &logs{byOffset: map[element]logEntry{}, offsets: map[string][]int64{}, sends: map[element][]*history.Op{},
 		polled: map[element]bool{}, furthest: map[string]logEntry{}}
 	l.collect(h)
 	l.checkOrigins(originsOf(h).writers)
-	unobserved := l.checkLosses()
+	unobserved := append(l.checkLosses(), l.checkAtomicity(h)...)
+	l.checkCycles(h)
 	l.checkOrder(h)
 	v := checker.Verdict{Check: "kafka", Counts: []checker.Count{
 		{Name: "messages", N: int64(len(l.entries))}, {Name: "polled", N: int64(len(l.polled))}, {Name: "unobserved", N: int64(len(unobserved))}}}
@@ -48,21 +49,21 @@ func judgeKafka(h *history.History, _ Options) []checker.Verdict {
 		out[0].Valid, out[0].Summary = checker.Unknown, checker.Plural(len(unobserved), "acknowledged message")+" never polled: late or lost; end the test with polls that reach the end of each log"
 	}
 	if out[0].Valid == checker.OK {
-		out[0].Summary += l.warnings(h)
+		out[0].Remarks.Add(checker.Detail, l.permitted(h)...)
 	}
 	return out
 }
 
-// warnings returns the suffix for the summary of a pass.
-func (l *logs) warnings(h *history.History) (text string) {
+// permitted describes what the workload allows, but a stricter log would not.
+func (l *logs) permitted(h *history.History) (texts []string) {
 	if l.skips > 0 {
-		text = "; warning: not checked: " + checker.Plural(l.skips, "skip") + " after an assign, a subscribe or an unsuccessful poll, which may move a consumer"
+		texts = []string{checker.Plural(l.skips, "skip") + " after an assign, a subscribe or an unsuccessful poll, which may move a consumer"}
 	}
 	if early, late, found := reorderedSends(h); found {
-		text += fmt.Sprintf("; warning: the order between producers is not checked: on key %s, op %d got offset %d after op %d had returned offset %d",
-			late.key, late.op.ID, late.offset, early.op.ID, early.offset)
+		texts = append(texts, fmt.Sprintf("producers are not ordered: on key %s, op %d got offset %d after op %d had returned offset %d",
+			late.key, late.op.ID, late.offset, early.op.ID, early.offset))
 	}
-	return text
+	return texts
 }
 
 // reorderedSends returns two sends to one key, of which the later in real time has the lower offset.

@@ -1,6 +1,7 @@
 package recorded
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -58,11 +59,16 @@ func Models() []Model {
 	}
 }
 
-// Find finds a model by its name.
+// maelstromNames maps the workloads of Maelstrom to the models that have other names.
+var maelstromNames = map[string]string{
+	"g-set": "set-full", "g-counter": "pn-counter", "lin-kv": "cas-register", "txn-list-append": "list-append", "txn-rw-register": "rw-register",
+}
+
+// Find returns the model with a name, which may be that of a workload of Maelstrom.
 func Find(name string) (Model, error) {
 	var names []string
 	for _, m := range Models() {
-		if m.Name == name {
+		if m.Name == cmp.Or(maelstromNames[name], name) {
 			return m, nil
 		}
 		names = append(names, m.Name)
@@ -89,10 +95,17 @@ func (m Model) Judge(h *history.History, o Options) ([]checker.Verdict, error) {
 			}
 		}
 	}
-	if refused := m.account(h).refused; refused != nil {
-		return nil, refused
+	inputs := m.account(h)
+	if inputs.refused != nil {
+		return nil, inputs.refused
 	}
-	ignored := (o.Consistency != "" || o.Anomalies != "") && (m.Name == "multi-register" || m.Name == "long-fork" && m.own(h) == nil)
+	var remarks checker.Remarks
+	for _, what := range inputs.unjudged.List() {
+		remarks.Add(checker.UnjudgedOperations, "the model "+m.Name+" does not check the "+what)
+	}
+	if (o.Consistency != "" || o.Anomalies != "") && (m.Name == "multi-register" || m.Name == "long-fork" && m.own(h) == nil) {
+		remarks.Add(checker.UnusedFlag, "-consistency and -anomalies do not apply to the model "+m.Name)
+	}
 	if err := m.Accepts(o); err != nil {
 		return nil, err
 	}
@@ -107,6 +120,13 @@ func (m Model) Judge(h *history.History, o Options) ([]checker.Verdict, error) {
 		o.Steps = DefaultSteps
 	}
 	o.Partial = o.Partial || o.Incomplete
+	if m.Name == "rw-register" && o.Partial && !o.Incomplete && o.initial == nil {
+		remarks.Merge(o.assumeLoaded(h)...)
+	}
+	if o.Duplicates {
+		h = withoutDuplicates(h)
+	}
+	recorded := h
 	h, unordered := withClientOrder(withFailedConditions(h))
 	if lacksTimes(h) {
 		h, judge = m.withKnownOrder(h, judge)
@@ -115,7 +135,13 @@ func (m Model) Judge(h *history.History, o Options) ([]checker.Verdict, error) {
 	vs := m.judgeAndVerify(h, o, judge)
 	vs = append(vs, judgeRevisions(h)...)
 	if checker.Worst(vs...) == checker.Violation {
-		recheck := func(part *history.History) []checker.Verdict { return append(judge(part, o), judgeRevisions(part)...) }
+		recheck := func(part *history.History) []checker.Verdict {
+			o := o
+			if o.loaded != nil { // a proof must hold by itself
+				o.assumeLoaded(part)
+			}
+			return append(judge(part, o), judgeRevisions(part)...)
+		}
 		if err := checkLockValues(h, recheck); err != nil {
 			return nil, err
 		}
@@ -124,11 +150,16 @@ func (m Model) Judge(h *history.History, o Options) ([]checker.Verdict, error) {
 		}
 		proof.Complete(h, vs, recheck)
 	}
-	if unordered > 0 && vs[0].Valid == checker.OK {
-		vs[0].Summary += "; warning: not checked: the order of " + checker.Plural(unordered, "call") + " at the time of the same client's last return; record finer times"
+	vs = append(vs, judgeEtcdStore(recorded, o)...)
+	if unordered > 0 {
+		remarks.Add(checker.UnknownOrder, "the order of "+checker.Plural(unordered, "call")+" at the time of the same client's last return was not checked")
 	}
-	if ignored {
-		vs[0].Summary += "; warning: -consistency and -anomalies do not apply to the model " + m.Name
+	if checker.Worst(vs...) == checker.OK { // nothing else needs a qualification
+		if !o.Partial && !o.own {
+			remarks.Merge(m.checkUnknownErrors(h, o, judge)...)
+		}
+		vs[0].Remarks.Merge(remarks...)
+		vs = checker.Settle(vs, nil, o.Waive)
 	}
 	for i := range vs {
 		vs[i].Speak(h.Words)
@@ -170,8 +201,11 @@ func withWords(h *history.History) *history.History {
 
 // Accepts returns an error if an option is malformed or does not apply to the model.
 func (m Model) Accepts(o Options) error {
-	if o.HasTotal && m.Shape != history.Accounts {
+	if o.Total != nil && m.Shape != history.Accounts {
 		return fmt.Errorf("-total applies to the models bank and bank-negative-allowed, not to %s", m.Name)
+	}
+	if o.Duplicates && !m.isOneOf("set", "set-full", "broadcast") {
+		return fmt.Errorf("-duplicates applies to the models set, set-full and broadcast, not to %s", m.Name)
 	}
 	if !(0 <= o.MinReadBack && o.MinReadBack <= 100) {
 		return fmt.Errorf("-min-read-back is %g; use a percentage from 0 to 100", o.MinReadBack)

@@ -65,7 +65,7 @@ func requireContention(h *history.History, v *checker.Verdict) {
 	const gap = "no client tried to acquire a lock while another held it"
 	v.Sensitivity = nil
 	if len(h.Ops) <= maxExample {
-		v.Summary += "; warning: " + gap
+		v.Remarks.Add(checker.NotReached, gap)
 		return
 	}
 	plant.Withdraw(v, checker.Vacuous, "nothing to check: "+gap+"; hold the locks longer, or add clients")

@@ -1,26 +1,30 @@
 package recorded
 
 import (
+	"cmp"
+	"math/big"
 	"strings"
 
+	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/internal/verdict/plant"
 )
 
 // Options say what is known of a history beside its operations.
 type Options struct {
-	// Partial: the history comes from another tool and may lack operations. The models of
-	// transactions then accept values that no operation wrote; the others still report them.
+	// Partial: the history comes from another tool, so its keys may have been loaded before the test.
 	Partial bool
 	// Incomplete: the history is known to lack operations (-partial true). No model reports a
 	// violation that a missing operation could explain. It implies Partial.
 	Incomplete bool
 	// Initial is the value of every key before the first write, in EDN; empty means absent (-initial).
 	Initial string
-	// Total is the sum of a bank's accounts if HasTotal is set (-total). Otherwise the first read
-	// of all accounts sets it.
-	Total    int64
-	HasTotal bool
+	// Total is the sum of a bank's accounts (-total). If it is nil, the first read of all accounts sets it.
+	Total *big.Rat
+	// Duplicates permits a read of a set to have an element twice (-duplicates).
+	Duplicates bool
+	// Waive names the topics that may stay unjudged (-waive).
+	Waive checker.Waivers
 	// NoRealTime: transactions need a serial order alone, which may run against real
 	// time and sessions.
 	NoRealTime bool
@@ -45,6 +49,8 @@ type Options struct {
 	// extra are the anomalies that are forbidden in addition to the models of Consistency.
 	extra   Names
 	initial *history.Value // parsed
+	// loaded has the values that single keys are assumed to start with.
+	loaded map[string]history.Value
 	// missingIncrements lifts the upper bound on the reads of a counter.
 	missingIncrements bool
 	// sessionsOnly is set if the times of the history give only the order within each session.
@@ -63,14 +69,16 @@ func (o *Options) minReadBack() float64 {
 
 // initialValue returns the initial value of each key, or nil if keys start absent.
 func (o *Options) initialValue() func(key string) history.Value {
-	if o.initial == nil {
-		return nil
+	switch {
+	case o.initial != nil:
+		return func(string) history.Value { return *o.initial }
+	case len(o.loaded) > 0:
+		return func(key string) history.Value { return cmp.Or(o.loaded[key], history.NoKey()) }
 	}
-	return func(string) history.Value { return *o.initial }
+	return nil
 }
 
-// Names are names with commas between them. Options can be compared, as programs may rely
-// on, which a list would prevent.
+// Names are names with commas between them.
 type Names string
 
 // And adds names behind those that there are.

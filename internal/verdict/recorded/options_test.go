@@ -2,6 +2,7 @@ package recorded
 
 import (
 	"fmt"
+	"math/big"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -52,7 +53,7 @@ func TestOptions(t *testing.T) {
 		{"list-append", missed, Options{Consistency: "serializable", Anomalies: "G-single-process"}, ok, "none found"},
 		{"list-append", missed, Options{Consistency: "serializable", Anomalies: "G-single-realtime"}, violation, "G-single-realtime"},
 		{"rw-register", lostUpdate, Options{Consistency: "read-committed", Anomalies: "G-single"}, violation, "lost-update"},
-		{"multi-register", serially("0 txn [[:w :x 1]]", "1 txn [[:r :x 1]]"), Options{Consistency: "prefix"}, ok, "do not apply"},
+		{"multi-register", serially("0 txn [[:w :x 1]]", "1 txn [[:r :x 1]]"), Options{Consistency: "prefix"}, unknown, "do not apply"},
 
 		{"rw-register", serially("0 txn [[:r :x 7]]", "1 txn [[:w :x 1]]", "2 txn [[:r :x 7]]"), Options{Partial: true}, violation, "real time"},
 		{"rw-register", serially("0 txn [[:w :x 1] [:r :x 2] [:w :x 3]]", "1 txn [[:w :x 2]]"), Options{Consistency: "read-uncommitted"}, violation, "G0"},
@@ -63,8 +64,8 @@ func TestOptions(t *testing.T) {
 		{"kv", serially(`0 append "b"`, `1 read "ab"`), Options{Initial: `"a"`}, ok, ""},
 		{"rw-register", serially("0 txn [[:r :x 5] [:w :x 1]]", "1 txn [[:r :x 5] [:w :x 2]]"), Options{Initial: "5"}, violation, "lost-update"},
 		{"counter", serially("0 add 2", "1 read 12"), Options{Initial: "10"}, ok, ""},
-		{"bank", serially("0 transfer {:from 0, :to 1, :amount 1}", "1 read {0 4, 1 5}"), Options{Total: 9, HasTotal: true}, ok, ""},
-		{"bank", serially("0 transfer {:from 0, :to 1, :amount 1}", "1 read {0 4, 1 5}"), Options{HasTotal: true}, violation, ""},
+		{"bank", serially("0 transfer {:from 0, :to 1, :amount 1}", "1 read {0 4, 1 5}"), Options{Total: big.NewRat(9, 1)}, ok, ""},
+		{"bank", serially("0 transfer {:from 0, :to 1, :amount 1}", "1 read {0 4, 1 5}"), Options{Total: new(big.Rat)}, violation, ""},
 
 		{"pn-counter", serially("0 add 3", "1 read 0", "1 add -1", "1 read 2, :final? true"), Options{}, ok, ""},
 		{"pn-counter", serially("0 add 3", "1 add -1", "0 read 2, :final? true", "1 read 3, :final? true"), Options{}, violation, ""},
@@ -90,7 +91,7 @@ func TestOptions(t *testing.T) {
 
 func TestOptionsThatDoNotApply(t *testing.T) {
 	for model, o := range map[string]Options{
-		"set": {Initial: "0"}, "register": {HasTotal: true}, "counter": {Initial: ":a"}, "cas-register": {Initial: "1 2"}, "rw-register": {Initial: "[1]"},
+		"set": {Initial: "0"}, "register": {Total: new(big.Rat)}, "counter": {Initial: ":a"}, "cas-register": {Initial: "1 2"}, "rw-register": {Initial: "[1]"},
 	} {
 		if _, err := judge(model, serially("0 read nil"), o); err == nil {
 			t.Errorf("%s accepts %+v", model, o)

@@ -70,7 +70,7 @@ func judgeComments(h *history.History, o Options) []checker.Verdict {
 func judgeSequential(h *history.History, o Options) []checker.Verdict {
 	var fs []checker.Finding
 	reads, some := 0, 0
-	warning := ""
+	var remarks checker.Remarks
 	writers := origin.Writers{}
 	for i := range h.Ops {
 		for _, a := range h.Ops[i].Actions {
@@ -104,8 +104,8 @@ func judgeSequential(h *history.History, o Options) []checker.Verdict {
 		some++
 		if name, certain := foreignSubkey(op.Actions[0]); certain {
 			fs = append(fs, finding(op.Actions[0].Key, fmt.Sprintf("%q is a subkey of another key.", name), op))
-		} else if name != "" && warning == "" {
-			warning = fmt.Sprintf("; warning: not checked whether %q is the right subkey of key %s", name, op.Actions[0].Key)
+		} else if name != "" && remarks == nil {
+			remarks.Add(checker.UnjudgedOperations, fmt.Sprintf("it is unknown whether %q is the right subkey of key %s", name, op.Actions[0].Key))
 		}
 		key := origin.Value{Key: op.Actions[0].Key}
 		if flaw := writers.Check(key, op.Return) & o.flaws(writers); flaw != 0 {
@@ -113,7 +113,8 @@ func judgeSequential(h *history.History, o Options) []checker.Verdict {
 		}
 	}
 	v := checker.Verdict{Check: "sequential", Counts: []checker.Count{{Name: "reads", N: int64(reads)}, {Name: "reads that found something", N: int64(some)}}}
-	return conclude(v, fs, checker.Plural(reads, "read")+" saw subkeys in the order of their writes"+warning, "nothing was read", reads > 0)
+	v.Remarks = remarks
+	return conclude(v, fs, checker.Plural(reads, "read")+" saw subkeys in the order of their writes", "nothing was read", reads > 0)
 }
 
 // foreignSubkey returns a string in a read that is not Jepsen's name KEY_INDEX for its position, or
@@ -170,7 +171,7 @@ func judgeMonotonicKey(h *history.History, o Options) []checker.Verdict {
 		before, _ := rows[i-1].Value.Int()
 		if later(rows[i-1].Key, row.Key) {
 			fs = append(fs, finding(key, fmt.Sprintf("the timestamp of %d (%s) is after that of %d (%s), which follows it.", before, rows[i-1].Key, n, row.Key), last))
-		} else if before > n {
+		} else if isGreater(rows[i-1].Value, row.Value) {
 			fs = append(fs, finding(key, fmt.Sprintf("%d comes before %d by its timestamp.", before, n), last))
 		}
 	}
@@ -192,13 +193,20 @@ func judgeMonotonicKey(h *history.History, o Options) []checker.Verdict {
 	passed := checker.Plural(len(rows), "value") + " increase with their timestamps"
 	isOpaque := func(row history.Row) bool { return row.Key != "" && parseTimestamp(row.Key) == nil }
 	if i := slices.IndexFunc(rows, isOpaque); i >= 0 {
-		passed = fmt.Sprintf("%s increase; warning: the timestamp %s is neither a number nor a time, and was not compared", checker.Plural(len(rows), "value"), rows[i].Key)
+		v.Remarks.Add(checker.UnjudgedOperations, "the timestamp "+rows[i].Key+" is neither a number nor a time, and was not compared")
 	}
 	differs := func(row history.Row) bool { return row.Key != rows[0].Key }
 	if len(rows) > 1 && parseTimestamp(rows[0].Key) != nil && !slices.ContainsFunc(rows, differs) {
 		return conclude(v, fs, "", "all values have the timestamp "+rows[0].Key, false)
 	}
 	return conclude(v, fs, passed, "no values to compare", len(rows) > 1)
+}
+
+// isGreater reports whether a and b are numbers, and a is the greater one.
+func isGreater(a, b history.Value) bool {
+	x, ok := a.Number()
+	y, both := b.Number()
+	return ok && both && x.Cmp(y) > 0
 }
 
 // later reports whether the timestamp a is after b. It is false unless both can be parsed.

@@ -2,6 +2,7 @@ package recorded
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 
@@ -119,46 +120,45 @@ func judgeFutureReads(h *history.History, o Options) []checker.Verdict {
 	return conclude(checker.Verdict{Check: "future-read"}, fs, "", "", true)
 }
 
-// limitUnwritten makes a pass unknown if it rests on too many assumed writes. The models of
-// transactions accept values that no operation wrote, since another tool may have loaded its keys
-// before the test. That explains one value of each key, and few reads after it was overwritten.
-func limitUnwritten(h *history.History, o Options, v *checker.Verdict) {
-	s := originsOf(h)
+// assumeLoaded lets a register start with a value that was read and that no operation wrote, since another
+// tool may have loaded its keys before the test. Where that cannot explain the reads of the key, such a value
+// remains an anomaly. The assumption gets a remark, which leaves a pass unjudged unless it is the usual zero.
+func (o *Options) assumeLoaded(h *history.History) (remarks checker.Remarks) {
+	s, refuted := originsOf(h), map[string]bool{}
 	overwrittenAt := map[string]int64{}
 	for value, op := range s.writers { //determinism:ok a minimum does not depend on the order
 		if at, found := overwrittenAt[value.Key]; !found || op.End() < at {
 			overwrittenAt[value.Key] = op.End()
 		}
 	}
-	var fs []checker.Finding
-	loaded := map[string]int64{}
-	lateReads, lateUnwritten, changes := 0, 0, false
-	s.eachRead(func(op *history.Op, key string, values []int64) {
-		at, written := overwrittenAt[key]
-		// A read without times may have come after the write.
-		late := written && (at < op.Call || op.Timing == history.SessionOnly)
-		if late {
-			lateReads++
+	o.loaded = map[string]history.Value{}
+	mayBeStale, deletes := !o.requires(noStaleReads) || o.Skewed || lacksTimes(h), plant.HasDeletes(h)
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		for _, a := range op.Actions {
+			n, isValue := a.Result.Int()
+			switch at, overwritten := overwrittenAt[a.Key]; {
+			case a.F != history.Read || op.Outcome != history.OK || a.Result.IsNone() || isValue && s.writers[origin.Value{Key: a.Key, N: n}] != nil:
+			case !isValue:
+				refuted[a.Key] = refuted[a.Key] || !deletes
+			case !o.loaded[a.Key].IsNone():
+			case overwritten && at < op.Call && !mayBeStale && n != 0:
+				refuted[a.Key] = true
+			default:
+				o.loaded[a.Key] = a.Result
+			}
 		}
-		if len(values) == 0 {
-			return
-		}
-		// The last element identifies the version of a list. Zero is the usual initial value.
-		n := values[len(values)-1]
-		isInitial := n == 0 || o.initial != nil && o.initial.Equal(history.Int(n))
-		if isInitial || s.writers[origin.Value{Key: key, N: n}] != nil {
-			return
-		}
-		if late {
-			lateUnwritten++
-		}
-		before, known := loaded[key]
-		changes = changes || known && before != n
-		loaded[key] = n
-		fs = append(fs, finding(key, origin.Unwritten.Describe(strconv.FormatInt(n, 10)), op))
-	})
-	if changes || 2*lateUnwritten > lateReads {
-		plant.Withdraw(v, checker.Unknown, fmt.Sprintf("initial values cannot explain %s of what no operation wrote", checker.Plural(len(fs), "read")))
-		v.Details = slices.Insert(v.Details, 0, fs[0].Text+"\nAdd -partial false if the history is complete, -partial true if it lacks writes, or -initial VALUE.")
 	}
+	maps.DeleteFunc(o.loaded, func(key string, _ history.Value) bool { return refuted[key] })
+	if len(o.loaded) == 0 {
+		return nil
+	}
+	keys, topic := slices.Sorted(maps.Keys(o.loaded)), checker.Detail
+	example := slices.IndexFunc(keys, func(key string) bool { return !o.loaded[key].Equal(history.Int(0)) })
+	if example >= 0 {
+		topic = checker.UnwrittenValue
+	}
+	key := keys[max(example, 0)]
+	remarks.Add(topic, fmt.Sprintf("values that no operation wrote were taken as the initial ones of %s, such as %s at %s", checker.Plural(len(keys), "key"), o.loaded[key], key))
+	return remarks
 }

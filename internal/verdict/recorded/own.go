@@ -183,8 +183,5 @@ func ownBank(h *history.History, o Options, debts bool) checker.Verdict {
 			out.Ops = append(out.Ops, op)
 		}
 	}
-	if !o.HasTotal {
-		o.Total = initialBalance * int64(len(accounts))
-	}
-	return txn.Bank(out, txn.BankOptions{Accounts: accounts, Total: o.Total, NegativeAllowed: debts})
+	return txn.Bank(out, txn.BankOptions{Accounts: accounts, Total: initialBalance * int64(len(accounts)), ExactTotal: o.Total, NegativeAllowed: debts})
 }

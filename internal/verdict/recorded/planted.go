@@ -2,7 +2,6 @@ package recorded
 
 import (
 	"slices"
-	"strings"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
@@ -23,9 +22,6 @@ func (m Model) judgeAndVerify(h *history.History, o Options, judge func(*history
 	x := plant.NewIndex(h, options)
 	verdicts := x.Run(check)
 	first := &verdicts[0]
-	if plant.Passed(verdicts) && o.Partial && !o.Incomplete && slices.ContainsFunc(first.Details, isWarning) {
-		limitUnwritten(h, o, first)
-	}
 	if plant.Passed(verdicts) && lacksTimes(h) {
 		testLevelsInSessions(h, options, o, verdicts)
 	} else if plant.Passed(verdicts) {
@@ -40,8 +36,8 @@ func (m Model) judgeAndVerify(h *history.History, o Options, judge func(*history
 		x.CountReadBack(verdicts)
 		requireCountedWrites(h, o, verdicts)
 	}
-	if plant.Passed(verdicts) && m.inputs().has(finalReads) && o.minReadBack() > 0 {
-		requireFinalReads(h, first, m.Name == "set")
+	if first.Valid != checker.Violation && first.Valid != checker.Unknown && m.inputs().has(finalReads) && o.minReadBack() > 0 {
+		requireFinalReads(h, first, m.isOneOf("set", "broadcast"))
 	}
 	plant.RequireReadBack(verdicts, o.minReadBack(), "-min-read-back")
 	if plant.Passed(verdicts) {
@@ -53,14 +49,14 @@ func (m Model) judgeAndVerify(h *history.History, o Options, judge func(*history
 // requireActivity withdraws or qualifies a pass if the clients never did what the model is about.
 func (m Model) requireActivity(h *history.History, x *plant.Index, o Options, v *checker.Verdict) {
 	if gap := checker.UnansweredKind(h); gap != "" && m.Name != "etcd-register" { // there a failure is a result
-		v.Summary += "; warning: " + gap
+		v.Remarks.Add(checker.Detail, gap)
 	}
 	switch {
 	case m.isOneOf("long-fork", "comments") && !x.FindsValue():
 		v.Sensitivity = nil
 		plant.Withdraw(v, checker.Vacuous, "nothing to check: no read returned a write; read again after the system has caught up")
 	case m.Name == "fifo-queue" && slices.ContainsFunc(h.Ops, failedAsEmpty):
-		v.Summary += "; warning: not checked: dequeues that failed because the queue was empty; record them as :ok with the value nil"
+		v.Remarks.Add(checker.AmbiguousFailure, "dequeues that failed because the queue was empty were not checked; record them as :ok with the value nil")
 	case m.Name == "mutex":
 		requireContention(h, v)
 	case m.Name == "broadcast" && o.minReadBack() > 0:
@@ -75,9 +71,6 @@ func (m Model) countsReadBack() bool {
 }
 
 func (m Model) isOneOf(names ...string) bool { return slices.Contains(names, m.Name) }
-
-// isWarning reports whether a detail is a warning of package graph, which is about an assumed write.
-func isWarning(detail string) bool { return strings.HasPrefix(detail, "Warning: ") }
 
 // planting returns the anomalies of a model, and how it interprets a history. A model that is
 // missing here never passes.
@@ -121,11 +114,11 @@ func (m Model) planting(h *history.History, o Options) (plant.Check, plant.Optio
 	case "mutex":
 		return whole(plant.SecondHolder())
 	case "bank", "bank-negative-allowed":
-		// elle-cli publishes a single read as a valid history of this model. It passes with a warning.
+		// elle-cli publishes a single read as a valid history of this model.
 		if m.Name == "bank-negative-allowed" && len(h.Ops) == 1 {
 			return whole(plant.InvalidBalance())
 		}
-		return whole(plant.WrongTotal(o.HasTotal || o.own))
+		return whole(plant.WrongTotal(o.Total != nil || o.own))
 	case "long-fork":
 		return whole(plant.LongFork())
 	case "unique-ids":

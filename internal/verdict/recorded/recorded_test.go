@@ -37,6 +37,9 @@ func TestLabels(t *testing.T) {
 		if l.Name == "jepsen/jepsen_counter.edn" {
 			want = checker.Vacuous
 		}
+		if l.Name == "jepsen/elle_rw-register.edn" { // it reads 3 after a write of 2, and nothing writes 3
+			want = checker.Violation
+		}
 		if checker.Worst(vs...) != want {
 			t.Errorf("%s: want %s, got\n%v", l.Name, want, vs)
 		}

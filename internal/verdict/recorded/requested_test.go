@@ -43,7 +43,7 @@ func TestPassCoversTheRequest(t *testing.T) {
 		{"list-append", simple, Options{Consistency: "serializable", Anomalies: "-internal"}, vacuous, "does not test serializable"},
 		{"list-append", simple, Options{Consistency: "read-committed", Anomalies: "lost-update"}, vacuous, "cannot show lost-update"},
 		{"list-append", simple, Options{Anomalies: "G0,G1b,G1c,G2,internal"}, vacuous, "cannot show G0, G1b, G1c, G2, internal"},
-		{"list-append", simple, Options{Anomalies: "G1a,G1b"}, ok, "warning: the history cannot show G1b"},
+		{"list-append", simple, Options{Anomalies: "G1a,G1b"}, ok, "remark: the history cannot show G1b"},
 		{"list-append", simple, Options{Anomalies: "lost-write"}, vacuous, "cannot show lost-write"},
 		{"list-append", parts{simple[0], serially("0 txn [[:r :x []]]")}, Options{Anomalies: "lost-write"}, vacuous, "cannot show lost-write"},
 		{"list-append", parts{fractured}, allowReadSkew, ok, "found and ignored: G-single"},
@@ -55,7 +55,7 @@ func TestPassCoversTheRequest(t *testing.T) {
 		{"monotonic", parts{serially(`1 read [{:val 1 :sts #inst "2026-01-02T00:00:00Z"} {:val 2 :sts #inst "2026-01-01T00:00:00Z"}]`)}, Options{}, violation, "is after"},
 		{"fifo-queue", parts{serially("0 enqueue 1", "0 enqueue 1", "1 dequeue 1")}, Options{}, vacuous, "different elements"},
 		{"comments", parts{serially("0 add 1", "0 add 2", "1 read []")}, Options{}, vacuous, "nothing to check"},
-		{"cas-register", parts{serially("0 write 1", "1 read 1"), slices.Repeat(unanswered("fail", "1 cas [1 2]"), 20)}, Options{}, ok, "warning: no compare-and-set"},
+		{"cas-register", parts{serially("0 write 1", "1 read 1"), slices.Repeat(unanswered("fail", "1 cas [1 2]"), 20)}, Options{}, ok, "remark: no compare-and-set"},
 		{"mutex", parts{turns}, Options{}, vacuous, "while another held it"},
 		{"mutex", parts{turns, serially("0 acquire nil"), unanswered("fail", "1 acquire nil")}, Options{}, ok, ""},
 
@@ -63,9 +63,9 @@ func TestPassCoversTheRequest(t *testing.T) {
 		{"broadcast", parts{serially("0 add 1", "1 read []", "0 read [1]")}, Options{}, unknown, "lacks 1 message"},
 		{"broadcast", parts{serially("0 add 1", "1 read []", "1 read [1]")}, Options{}, ok, ""},
 		{"counter", parts{counted, serially("1 read 1, :final? true")}, Options{}, violation, "fell from 6 to 1"},
-		{"counter", parts{counted, serially("1 read 1")}, Options{}, ok, "warning: the counter fell"},
+		{"counter", parts{counted, serially("1 read 1")}, Options{}, unknown, "the counter fell"},
 
-		{"counter", parts{serially("0 add 9223372036854775807", "0 add 1", "1 read -9223372036854775808")}, Options{}, unknown, "64 bits"},
+		{"counter", parts{serially("0 add 9223372036854775807", "0 add 1", "1 read -9223372036854775808")}, Options{}, violation, "not the sum"},
 		{"register", parts{serially("0 write "+early, "0 write "+late, "1 read "+early)}, Options{}, violation, ""},
 		{"register", parts{serially("0 write 9007199254740993.0", "1 read 9007199254740993")}, Options{}, ok, ""},
 		{"register", parts{serially("0 write 0.10000000000000001", "1 read 0.10M")}, Options{}, ok, ""},
@@ -74,7 +74,7 @@ func TestPassCoversTheRequest(t *testing.T) {
 	} {
 		c.o.Partial = true
 		vs, err := judge(c.model, slices.Concat(c.text...), c.o)
-		if err != nil || vs[0].Valid != c.want || !strings.Contains(fmt.Sprint(vs), c.says) {
+		if err != nil || checker.Worst(vs...) != c.want || !strings.Contains(fmt.Sprint(vs), c.says) {
 			t.Errorf("case %d, %s: want %s with %q, got %v %v", i, c.model, c.want, c.says, vs, err)
 		}
 	}
@@ -99,7 +99,7 @@ func TestReadAfterAWrite(t *testing.T) {
 	// If another operation begins at the same time, the order is not checked, and the pass must say so.
 	const stale = `"f": "r", "result": 1`
 	vs, err := judge("rw-register", fmt.Appendf([]byte(start), line+line, 3, "a", 30, 40, stale, 4, "b", 30, 40, stale), Options{})
-	if err != nil || !strings.Contains(vs[0].Summary, "record finer times") {
+	if err != nil || !strings.Contains(fmt.Sprint(vs), "-waive unknown-order") {
 		t.Error(vs, err)
 	}
 }

@@ -1,6 +1,7 @@
 package recorded
 
 import (
+	"math/big"
 	"strings"
 	"testing"
 )
@@ -12,7 +13,7 @@ func TestCounterDecrease(t *testing.T) {
 	const start = "c info 10-90: inc x 5; inc x 1; " // the time-out of the first delays nothing
 	checkVerdicts(t, []verdictCase{
 		{"counter", start + "r x = 6; final: r x = 1", partial, violation, "fell from 6 to 1"},
-		{"counter", start + "r x = 6; r x = 1", partial, ok, "warning: the counter fell"},
+		{"counter", start + "r x = 6; r x = 1", partial, unknown, "the counter fell"},
 		{"counter", start + "r x = 1; final: r x = 6", partial, ok, "!fell|final-reads"},
 		{"counter", start + "r x = 6; final: r x = 6", partial, ok, "!fell"},
 		{"counter", start + "b 30-42: r x = 6; final: r x = 1", partial, ok, "!fell"},
@@ -36,7 +37,7 @@ func TestFinalReads(t *testing.T) {
 		{"set", failedLast, Options{Partial: true, HasMinReadBack: true}, ok, ""},
 		{"broadcast", "b info: add x 1; r x = [1]; final fail: r x", defaults, unknown, "no final read succeeded;"},
 		{"broadcast", "add x 1; b: r x = []; final: r x = [1]", defaults, ok, ""},
-		{"pn-counter", "inc x 1; final fail: r x", defaults, vacuous, "no successful read is marked"},
+		{"pn-counter", "inc x 1; final fail: r x", defaults, unknown, "no final read succeeded"},
 		{"pn-counter", "inc x 1; final: r x = 1; inc x 1; r x = 2", partial, ok, `\(1 of 2\)`},
 		{"register", "w x 1; b info: w x 2; final: r x = 1; final: r x = 2", defaults, ok, ""},
 	})
@@ -56,7 +57,7 @@ func TestSetsAndQueues(t *testing.T) {
 		{"total-queue", three + "deq x = [1 2]; info: deq x", defaults, unknown, "may have taken them"},
 		{"total-queue", three + "b info: deq x; deq x = nil", defaults, violation, "problems[^:]*x: 1 was never[^:]*x: 2 was never[^:]*too few"},
 		{"total-queue", "deq x = nil; " + three + "append x 4", defaults, unknown, "end the test with a drain"},
-		{"fifo-queue", three + "deq x = 1; deq x = [3 2]", defaults, ok, ""},
+		{"fifo-queue", three + "deq x = 1; deq x = [3 2]", defaults, unknown, "drain"},
 		{"fifo-queue", three + "deq x = 1; deq x = [2 2]", defaults, violation, ""},
 	})
 }
@@ -93,7 +94,7 @@ func TestOrderedWrites(t *testing.T) {
 		{"monotonic", "a: ; w x 9; " + rising + "; add x 3", defaults, ok, ""},
 		{"monotonic", "add x 3; " + rising, defaults, violation, "3 was lost"},
 		{"monotonic", "b info: add x; add x 1; r x = {1:1 2:2}", defaults, ok, ""},
-		{"monotonic", "add x 1; add x 2; r x = {b:1 a:2}", defaults, ok, "neither a number nor a time"},
+		{"monotonic", "add x 1; add x 2; r x = {b:1 a:2}", defaults, unknown, "neither a number nor a time"},
 
 		// Independent keys get the worst verdict, but are vacuous only if all of them are.
 		{"monotonic", rising + "; " + onY(rising), defaults, ok, "!nothing to check"},
@@ -147,7 +148,7 @@ func TestRegistersAndTheirOptions(t *testing.T) {
 		{"register", racing, defaults, violation, ""},
 		{"register", racing, Options{Steps: 1}, unknown, ""},
 		{"register", "r x = 1", Options{Initial: ":a"}, violation, ""},
-		{"counter", "inc x -1; r x = 0", Options{Initial: "-9223372036854775808"}, unknown, "64 bits"},
+		{"counter", "inc x -1; r x = 0", Options{Initial: "-9223372036854775808"}, violation, "not the sum"},
 		// A client with several operations in flight has no order between a return and a call at one time.
 		{"register", "10-12: w y 1; 11-13: w y 2; 20-25: w x 1; 25-30: r x = nil; r x = 1", defaults, ok, "!warning"},
 		{"cas-register", "w x 1; fail: cas x 2 → 3 = 7; fail: cas x 2 → 3 = 1", defaults, violation, ""},
@@ -181,7 +182,7 @@ func TestHistoriesOfRuns(t *testing.T) {
 		{"register", "w t01/reg/0 1; r t01/reg/0 = 1; r t01/ctr/0 = 7", defaults, violation, ""},
 		{"register", "r s01/ctr/0 = 7", defaults, violation, ""},
 		{"bank", bank, defaults, ok, "2 reads of all accounts saw 300"},
-		{"bank", bank, Options{Total: 299, HasTotal: true}, violation, "saw 300"},
+		{"bank", bank, Options{Total: big.NewRat(299, 1)}, violation, "saw 300"},
 		{"sequential", keys("w F0 1; w F1 1; r F1 = 1, r F0 = 1, r s01/seq/other = nil"), defaults, ok, ""},
 
 		// A session is a client at one incarnation of a gateway.

@@ -112,7 +112,7 @@ func (t *levelTest) whyUntested(name string) string {
 // reportGap adds a warning to a pass, or makes it vacuous if the user requested what is not tested.
 func (t *levelTest) reportGap(v *checker.Verdict, gap, why string, requested bool) {
 	if !requested || t.isExample() {
-		v.Summary += "; warning: " + gap
+		v.Remarks.Add(checker.NotReached, gap)
 		return
 	}
 	makeVacuous(v, gap, why)

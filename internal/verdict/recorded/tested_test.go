@@ -119,8 +119,8 @@ func TestPassNeedsEvidence(t *testing.T) {
 		{"pn-counter", parts{unanswered("info", "3 add 2"), serially("0 add 1", "1 read 3, :final? true", "2 read 1, :final? true")}, Options{}, violation, "disagree"},
 		{"pn-counter", parts{unanswered("info", "3 add 2"), serially("0 add 1", "1 read 1, :final? true", "2 read 3, :final? true")}, Options{}, unknown, "disagree"},
 
-		{"rw-register", parts{serially("0 txn [[:w :x 1]]", "1 txn [[:r :x 9]]")}, Options{}, unknown, "no operation wrote"},
-		{"rw-register", parts{serially("1 txn [[:r :x 9]]", "0 txn [[:w :x 1]]", "1 txn [[:r :x 1]]")}, Options{}, ok, ""},
+		{"rw-register", parts{serially("0 txn [[:w :x 1]]", "1 txn [[:r :x 9]]")}, Options{}, violation, "no transaction wrote 9"},
+		{"rw-register", parts{serially("1 txn [[:r :x 9]]", "0 txn [[:w :x 1]]", "1 txn [[:r :x 1]]")}, Options{}, unknown, "no operation wrote"},
 		{"rw-register", parts{serially("1 txn [[:r :x 1]]", "0 txn [[:w :x 1]]")}, weak, violation, "before its write began"},
 		{"total-queue", parts{unanswered("fail", "0 enqueue 1"), serially("1 dequeue 1")}, Options{}, violation, "had failed"},
 		{"long-fork", parts{serially("0 txn [[:w :x 1]]", "1 txn [[:r :x 1] [:r :y 1]]")}, Options{}, violation, "no client wrote"},

@@ -63,6 +63,9 @@ func (j *judgement) verdicts() []checker.Verdict {
 	} else {
 		v = j.between()
 	}
+	if v.Valid == checker.Unknown {
+		v = j.byOtherModels(v)
+	}
 	if v.Valid == checker.OK && j.o.Anomalies != "" {
 		v.Summary += j.untested()
 	}
@@ -77,7 +80,7 @@ func (j *judgement) verdicts() []checker.Verdict {
 	// The second decider goes by the timestamps that the history tells, and asks for a
 	// serial order. It counts when it decides: a history alone seldom says all that it
 	// needs, and then the first verdict stands by itself.
-	if !timed(j.h) || j.o.Incomplete || j.o.initial != nil || j.o.Anomalies != "" || !Implies(j.model, noStaleReads) {
+	if !timed(j.h) || j.o.Incomplete || j.o.initialValue() != nil || j.o.Anomalies != "" || !Implies(j.model, noStaleReads) {
 		return all
 	}
 	if w, _ := txn.Witness(j.h, txn.Options{}); w.Valid == checker.OK || w.Valid == checker.Violation {
@@ -86,9 +89,32 @@ func (j *judgement) verdicts() []checker.Verdict {
 	return all
 }
 
+// byOtherModels settles an undecided model by the order of the models. The edges of real time or of sessions
+// leave a search less to choose, so a stronger model can be easier to prove. A weaker one can be easier to refute.
+func (j *judgement) byOtherModels(undecided checker.Verdict) checker.Verdict {
+	if j.o.Anomalies != "" {
+		return undecided
+	}
+	for _, model := range []string{strictSerializable, "strong-snapshot-isolation", "read-committed"} {
+		stronger := Implies(model, j.model)
+		if stronger == Implies(j.model, model) { // the same model, or an unrelated one
+			continue
+		}
+		switch r := j.run(model); {
+		case stronger && r.Verdict.Valid == checker.OK:
+			r.Verdict.Summary += "; " + model + " implies " + j.model
+			return r.Verdict
+		case !stronger && r.Verdict.Valid == checker.Violation:
+			r.Verdict.Summary += j.blame(r)
+			return r.Verdict
+		}
+	}
+	return undecided
+}
+
 // run decides a model that the deciders know, and has the evidence confirmed.
 func (j *judgement) run(model string) graph.Result {
-	g, _ := held(model, graph.Options{Imported: j.o.Partial, SkewExceeded: j.o.Skewed, Session: j.o.sessions(), Initial: j.o.initialValue()})
+	g, _ := held(model, graph.Options{Imported: j.o.Incomplete, SkewExceeded: j.o.Skewed, Session: j.o.sessions(), Initial: j.o.initialValue()})
 	j.o.narrow(&g)
 	r := j.decide(j.h, g)
 	if evidence := verify.Confirm(j.h, &r, g); evidence.Valid != checker.OK && j.refuse == nil {

@@ -244,7 +244,7 @@ func (m Model) judgeObjects(h *history.History, o Options, judge judgeFunc) (_ [
 		}
 	}
 	if n := len(clients) - maxSessionViews; n > 0 {
-		verdicts[0].Summary += "; warning: not checked: whether a read precedes its own client's write, for " + checker.Plural(n, "client")
+		verdicts[0].Remarks.Add(checker.UnknownOrder, "whether a read precedes its own client's write was not checked for "+checker.Plural(n, "client"))
 	}
 	return verdicts, needsRealTime
 }

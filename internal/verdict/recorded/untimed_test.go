@@ -94,7 +94,7 @@ func TestTransactionsWithoutInvocations(t *testing.T) {
 		{"a mixed file has the real time of its complete operations", rw, readerFirst + string(serially("2 txn [[:w :c 1]]", "3 txn [[:r :c nil]]")), Options{}, violation, "realtime"},
 		{"a write of unknown outcome may have begun too late", rw, string(serially("0 txn [[:w :a 1]]", "2 txn [[:r :a 1] [:r :b 5]]")) + responses("1 info txn [[:w :b 5]]"),
 			Options{Partial: true}, unknown, "real-time order was not tested"},
-		{"a value that may have followed a write", rw, transactions("0 [[:w :a 1]]|1 [[:r :a 7]]"), level("read-committed"), unknown, "initial values cannot explain"},
+		{"a value that may have followed a write", rw, transactions("0 [[:w :a 1]]|1 [[:r :a 7]]"), level("read-committed"), vacuous, "no read returned a write"},
 		{"writes of registers are not counted", rw, mostlyUnread, level("read-committed"), ok, ""},
 		{"the user asks to count them", rw, mostlyUnread, Options{Consistency: "read-committed", MinReadBack: 5, HasMinReadBack: true}, unknown, "-min-read-back needs real time"},
 		{"appends are counted", "list-append", strings.NewReplacer(":w", ":append", "[:r 0 1]", "[:r 0 [1]]").Replace(mostlyUnread), level("read-committed"), unknown, "1 of 12"},
@@ -123,7 +123,7 @@ func TestObjectsWithoutInvocations(t *testing.T) {
 		{"a model without real time", "total-queue", responses("0 ok dequeue 1|1 ok enqueue 1"), partial, ok, ""},
 		{"a dequeue before its client's enqueue", "total-queue", responses("0 ok dequeue 1|0 ok enqueue 1|1 ok enqueue 2|1 ok dequeue 2"), partial, violation, "before its write began"},
 		{"a failed dequeue may have come first", "total-queue", responses("0 ok enqueue 1|1 fail dequeue nil"), partial, unknown, ""},
-		{"too many clients", "total-queue", responses(strings.Join(manyClients, "|")), partial, ok, "not checked: whether a read precedes its own client's write, for 1 client"},
+		{"too many clients", "total-queue", responses(strings.Join(manyClients, "|")), partial, unknown, "was not checked for 1 client"},
 	})
 }
 

@@ -1,7 +1,6 @@
 package differential
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -55,8 +54,7 @@ func withoutPostgres(v checker.Verdict, reason error) checker.Verdict {
 	note := "only the built-in reference has judged, because " + reason.Error()
 	v.Summary += " (" + note + ")" // in parentheses, it is no part of a failure's signature
 	if v.Valid == checker.OK {
-		v.Sensitivity = cmp.Or(v.Sensitivity, &checker.Sensitivity{})
-		v.Sensitivity.Warning = note
+		v.Remarks.Add(checker.NotReached, note)
 	}
 	return v
 }

@@ -11,7 +11,7 @@ import (
 func TestPassWithoutPostgresWarns(t *testing.T) {
 	const want = "only the built-in reference has judged, because PostgreSQL is not available"
 	v := withoutPostgres(checker.Verdict{Valid: checker.OK}, postgres.ErrUnavailable)
-	warnings := checker.SensitivityWarnings([]checker.Verdict{v})
+	warnings := v.Remarks.Warnings(nil)
 	if !strings.Contains(v.Summary, want) || len(warnings) != 1 || warnings[0] != want {
 		t.Errorf("got the summary %q and the warnings %q", v.Summary, warnings)
 	}

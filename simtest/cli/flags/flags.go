@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/internal/base/shard"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
@@ -141,6 +142,7 @@ func flagsInto(o *Options) *flag.FlagSet {
 	f.IntVar(&o.Round, "round", defaultRound, "`seeds` in a round of -search; its runs can be made in parallel, and learn only from earlier rounds")
 	f.BoolVar(&o.Spaces, "spaces", false, "after a sweep, list the empty cells of each space, and why others are impossible; stored results are reused")
 	f.BoolVar(&o.FailFast, "fail-fast", false, "start no more runs of a sweep after its first failure that is not known")
+	f.Var(&o.Waive, "waive", checker.WaiveUsage)
 	f.Func("known", "the findings whose names contain this `text` fail no sweep, and reports, -shrink and -explain pass over them; may be repeated", o.parseKnown)
 	f.StringVar(&o.JUnit, "junit", "", "write the results of a sweep to this `file` as JUnit XML")
 	f.Func("shuffle", "sweep in an order drawn from this `seed`; -json then prints each line when its run ends", o.parseShuffle)

@@ -34,7 +34,7 @@ func (o *Options) warnOfUnusedFlags(given map[string]bool) {
 func (o *Options) watchRepeats(set *flag.FlagSet) {
 	set.VisitAll(func(f *flag.Flag) {
 		_, isSwitch := f.Value.(interface{ IsBoolFlag() bool })
-		if !isSwitch && f.Name != "scenario" && f.Name != "known" { // these add up
+		if !isSwitch && f.Name != "scenario" && f.Name != "known" && f.Name != "waive" { // these add up
 			f.Value = &watchedValue{Value: f.Value, name: f.Name, options: o}
 		}
 	})

@@ -32,6 +32,9 @@ func (c *Console) reportDetails(w io.Writer, q run.Request, r *run.Result) {
 		c.reportVerdicts(w, q, r, r.Verdicts)
 	}
 	reportObligations(w, r.Obligations)
+	if len(r.Remarks) > 0 {
+		fmt.Fprintf(w, "\nremarks\n%s\n", Indent(strings.Join(r.Remarks, "\n")))
+	}
 	if len(r.Warnings) > 0 {
 		fmt.Fprintf(w, "\nwarnings\n%s\n", Indent(strings.Join(r.Warnings, "\n")))
 	}

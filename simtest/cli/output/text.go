@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"simulacrum/checker/history"
 )
 
 // What a terminal shows of a verdict's details: one example, explained. The files
@@ -21,9 +23,9 @@ func OneLine(s string) string {
 	return Cut(s)
 }
 
-// Cut shortens a line that is too long for a terminal.
+// Cut shortens a line that is too long for a terminal, and escapes its control characters.
 func Cut(s string) string {
-	if len(s) > maxLine {
+	if s = history.EscapeControls(s); len(s) > maxLine {
 		return strings.ToValidUTF8(s[:maxLine], "") + " ..."
 	}
 	return s

@@ -297,7 +297,7 @@ func countNodes(regions []run.Region) (nodes int) {
 func (e *Evidence) addSensitivity(verdicts []checker.Verdict) {
 	for _, v := range verdicts {
 		if s := v.Sensitivity; s != nil {
-			one := sensitivity{Runs: 1, Writes: s.Writes, Covered: s.Covered, Untested: cmp.Or(s.Untested, s.Warning)}
+			one := sensitivity{Runs: 1, Writes: s.Writes, Covered: s.Covered, Untested: s.Untested}
 			if s.Noticed != "" {
 				one.Noticed = 1
 			}

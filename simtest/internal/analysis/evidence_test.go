@@ -97,7 +97,7 @@ func TestTriageExcusesOnlyViolations(t *testing.T) {
 
 func TestSensitivityCountsOnlyRejectedAnomaliesAsNoticed(t *testing.T) {
 	var runs []*run.Result
-	for _, s := range []*checker.Sensitivity{{Noticed: "a lost write", Writes: 10, Covered: 7}, {Writes: 5, Warning: "it cannot fail"}, nil} {
+	for _, s := range []*checker.Sensitivity{{Noticed: "a lost write", Writes: 10, Covered: 7}, {Writes: 5, Untested: "it cannot fail"}, nil} {
 		r := runOf(1, run.WordOK)
 		r.Verdicts[0].Sensitivity = s
 		runs = append(runs, r)

@@ -65,7 +65,7 @@ func TestDefectOfTheToyViolatesWhatItsAnomalyRefutes(t *testing.T) {
 			}
 			shown = true
 			verdicts := plant.ListTransactions(store.History, o, false)
-			r := harness.SummarizeRecorded("toy", store.History, verdicts[:1])
+			r := harness.SummarizeRecorded("toy", store.History, verdicts[:1], nil)
 			if got := violatedBy(t, r); got != c.want {
 				t.Errorf("%s, seed %d: %s violates\n%s, want\n%s", c.defect, seed, AnomalyOf(r), got, c.want)
 			}
@@ -83,7 +83,7 @@ func TestWrongTimestampsRefuteNoModel(t *testing.T) {
 		if verdicts[0].Valid != checker.OK || verdicts[1].Valid != checker.Violation {
 			continue
 		}
-		if got := violatedBy(t, harness.SummarizeRecorded("toy", store.History, verdicts[:2])); got != "Consistent order" {
+		if got := violatedBy(t, harness.SummarizeRecorded("toy", store.History, verdicts[:2], nil)); got != "Consistent order" {
 			t.Errorf("seed %d violates %s", seed, got)
 		}
 		return
@@ -162,13 +162,13 @@ func judgeRecorded(t *testing.T, model string, h *history.History, o recorded.Op
 	if err != nil {
 		t.Fatal(err)
 	}
-	return harness.SummarizeRecorded("toy", h, verdicts)
+	return harness.SummarizeRecorded("toy", h, verdicts, nil)
 }
 
 func TestIsolationHoldsOnlyWithConcurrency(t *testing.T) {
 	for clients, want := range map[int]bool{1: false, 4: true} {
 		store := toy.Make(toy.Config{Seed: 1, Txns: 60, Clients: clients, Keys: 3, Gateways: 2, Actions: 3, MaxOffset: 10})
-		r := harness.SummarizeRecorded("toy", store.History, plant.ListTransactions(store.History, graph.Options{Versions: store.Versions}, false))
+		r := harness.SummarizeRecorded("toy", store.History, plant.ListTransactions(store.History, graph.Options{Versions: store.Versions}, false), nil)
 		r.Circumstances.Concurrent = checker.HasConcurrency(store.History)
 		held := slices.ContainsFunc(documentOf(r).Matrix, func(row Row) bool { return row.Guarantee == "Serializability" && row.All.Held > 0 })
 		if r.Exit != run.ExitOK || held != want {

@@ -22,8 +22,8 @@ import (
 )
 
 // Packages syscall and unix have thousands of names on Linux, of which the simulator implements a
-// few hundred. The others are generated from the packages' own files for Linux: constants and
-// types as they are, and functions that report a limit of the simulator. A program that merely
+// few hundred. The others are generated from the packages' own files for Linux: constants, types
+// and variables as they are, and functions that report a limit of the simulator. A program that merely
 // mentions one then compiles, and one that calls it gets a verdict that names the call.
 
 // generatedFile is the name of the file with those declarations.
@@ -152,7 +152,7 @@ func (g *generator) declarations(files map[string][]byte) ([]byte, error) {
 	return fmt.Appendf(nil, "//go:build go1.21\n\npackage %s\n\nimport (\n%s\n)\n\n%s", g.pkg, imports, &g.body), nil
 }
 
-// group writes the missing constants or types of a declaration.
+// group writes the missing constants, types or exported variables of a declaration.
 func (g *generator) group(file *ast.File, decl *ast.GenDecl) {
 	switch decl.Tok {
 	case token.TYPE:
@@ -161,6 +161,11 @@ func (g *generator) group(file *ast.File, decl *ast.GenDecl) {
 		for _, s := range decl.Specs {
 			g.adaptConstant(s.(*ast.ValueSpec))
 		}
+	case token.VAR:
+		decl.Specs = slices.DeleteFunc(decl.Specs, func(s ast.Spec) bool {
+			name := s.(*ast.ValueSpec).Names[0]
+			return g.existing[name.Name] || !name.IsExported()
+		})
 	default:
 		return
 	}

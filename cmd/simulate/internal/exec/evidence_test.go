@@ -53,7 +53,7 @@ func TestEvidenceOfInvariants(t *testing.T) {
 
 			// The transaction has arithmetic, but its second commit changes nothing.
 			once := script("retry UPDATE acc SET bal = 0; UPDATE acc SET bal = bal + 1")
-			code, printed = exec(t, once, "-setup", setup, "-findings", "-fault=cut after commit 1")
+			code, printed = exec(t, once, "-setup", setup, "-details", "-fault=cut after commit 1")
 			expect(t, code, run.ExitOK, printed, "wrote the same rows again")
 
 			rolledBack := script("do CREATE TABLE audit (n int)", "retry BEGIN; INSERT INTO audit VALUES (1); ROLLBACK")

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/internal/app/invariant"
 	"simulacrum/internal/app/suite"
 	"simulacrum/internal/app/upstream"
@@ -59,7 +60,7 @@ func (o *options) flagSet() *flag.FlagSet {
 	f.SetOutput(io.Discard)
 	f.Func("seeds", fmt.Sprintf("run the seeds `A-B` (default: 1-%d; all with -each-commit and -each-race; 1-1 with -fault)", suite.DefaultSeeds), o.Sweep.ParseSeeds)
 	f.BoolVar(&o.EachCommit, "each-commit", false, "cut the connection at each commit in turn: seed 2N-1 after commit N, and seed 2N before it; the remaining seeds cut before and after the statements of these transactions")
-	f.BoolVar(&o.EachRace, "each-race", false, "hold a connection at each statement, commit and response in turn, and replay the suite's requests against each other; -isolation defaults to read-committed, or to the level of -upstream")
+	f.BoolVar(&o.EachRace, "each-race", false, "hold a connection at each statement, commit and response in turn, and replay the suite's requests against each other")
 	f.IntVar(&o.Pairs, "pairs", suite.DefaultPairs, "with -each-race: the `number` of second holds that are tried with each place")
 	f.Func("upstream", "run on copies of the PostgreSQL database at this `URL`; local starts a temporary server", func(s string) error {
 		if o.Upstream != "" { // reports would show the password of the first
@@ -108,13 +109,15 @@ func (o *options) flagSet() *flag.FlagSet {
 	f.Func("budget", "wall `time` after which no more runs are started", flags.Time(&o.Sweep.Budget))
 	f.StringVar(&o.Sweep.Out, "out", "simulate-out", "`folder` below which a new one is created for reports and recordings")
 	f.StringVar(&o.Sweep.JUnit, "junit", "", "write the results to this `file` as JUnit XML")
+	f.BoolVar(&o.Sweep.Details, "details", false, "also print the remarks that cannot change the verdict")
 	f.BoolVar(&o.Sweep.JSON, "json", false, "print one line of JSON for each run, and a summary")
 	return f
 }
 
 // addVerdictFlags adds the flags that decide whether a run fails.
 func (o *options) addVerdictFlags(f *flag.FlagSet) {
-	f.BoolVar(&o.Findings, "findings", false, "fail on wrong data, duplicate commits and hangs, but not if an injected error only reached the caller")
+	f.BoolVar(&o.Findings, "findings", false, "do not fail if an injected error only reached the caller")
+	f.Var(&o.Waive, "waive", checker.WaiveUsage)
 	f.Func("always", "a `query` that must return only true values, or no row, after every commit; may be repeated", func(s string) error {
 		o.cluster.Always = append(o.cluster.Always, s)
 		return nil
@@ -216,6 +219,7 @@ func (o *options) checkScenario() error {
 	if o.cluster.Dialect == "" && s.Dialect == "" {
 		o.cluster.Dialect = scenarios.DialectPostgres
 	}
+	s.Dialect, s.Isolation = cmp.Or(o.cluster.Dialect, s.Dialect), cmp.Or(o.cluster.Isolation, s.Isolation)
 	for _, f := range o.Fixed {
 		if f.Action != faultspec.ClusterFault {
 			continue
@@ -225,7 +229,8 @@ func (o *options) checkScenario() error {
 		}
 	}
 	s.Always = slices.Concat(s.Always, o.cluster.Always)
-	o.Invariants = s.Always
+	o.Invariants, o.Waive = s.Always, o.Waive.With(s.Waive)
+	o.cluster.Waive = o.Waive
 	if _, err := s.Spec().Validate(); err != nil {
 		return &run.UsageError{What: err.Error()}
 	}
@@ -235,8 +240,7 @@ func (o *options) checkScenario() error {
 // configureRaces combines the flags for races with the scenario's table [races].
 func (o *options) configureRaces(s *scenarios.Scenario) error {
 	searches := o.HoldsConnections()
-	hasLevel := o.cluster.Isolation != "" || s.Isolation != ""
-	if !searches && (o.Accept == nil || !hasLevel) {
+	if !searches && (o.Accept == nil || s.Level() == "") {
 		return nil // without a weak level, -accept applies only to duplicate commits
 	}
 	races := *cmp.Or(s.Races, &scenarios.Races{})
@@ -277,6 +281,8 @@ func (o *options) checkUpstream(given map[string]bool) error {
 			return &run.UsageError{What: "-always: " + err.Error()}
 		}
 	}
-	o.Isolation = o.cluster.Isolation
+	if o.Isolation = o.cluster.Isolation; o.Isolation == scenarios.Upgraded {
+		return refuse("-isolation " + o.Isolation)
+	}
 	return nil
 }

@@ -4,6 +4,7 @@ package exec
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"simulacrum/internal/host/soak"
@@ -32,11 +33,15 @@ func TestEachRaceFindsLostUpdate(t *testing.T) {
 func TestHoldsAreVacuousWithoutConcurrency(t *testing.T) {
 	soak.Slow(t)
 	code, printed := simulateExec(t, t.TempDir(), walletArgs("idempotent", "-each-race", "-hold", "50ms", "-seeds", "1-1")...)
-	expect(t, code, run.ExitVacuous, printed, "the sweep is vacuous", "no other connection was active: a race before the commit of INSERT INTO deposits")
+	expect(t, code, run.ExitVacuous, printed, "which no run had", "no other connection was active: a race before the commit of INSERT INTO deposits")
 }
 
-func TestSweepReportsUpgrade(t *testing.T) {
+func TestSuiteGetsTheLevelsOfPostgreSQL(t *testing.T) {
 	soak.Slow(t)
-	code, printed := simulateExec(t, t.TempDir(), walletArgs("idempotent", "-fault", "cut before commit 1")...)
-	expect(t, code, run.ExitOK, printed, "upgraded to SERIALIZABLE", "-isolation read-committed")
+	args := walletArgs("idempotent", "-details", "-fault", "cut before commit 1")
+	if code, printed := simulateExec(t, t.TempDir(), args...); code != run.ExitOK || strings.Contains(printed, "upgraded") {
+		t.Errorf("exit code %d:\n%s", code, printed)
+	}
+	code, printed := simulateExec(t, t.TempDir(), append([]string{"-isolation", "upgraded"}, args...)...)
+	expect(t, code, run.ExitOK, printed, "upgraded to SERIALIZABLE")
 }

@@ -104,7 +104,7 @@ func TestRetriesAreJudgedByEvidence(t *testing.T) {
 		code          int
 		want          string
 	}{
-		{"hidden increment", script("retry " + hidden), []string{lost}, run.ExitOK, "applied its change"},
+		{"hidden increment", script("retry " + hidden), []string{lost}, run.ExitSafety, "applied its change"},
 		{"lookup", script("do "+insert) + " || " + script("assert SELECT count(*) = 2 FROM t"), []string{"-fault=cut before commit 1"}, run.ExitSafety, "(error reached the caller)"},
 		{"staged row", script("retry " + insert + "; DELETE FROM t"), []string{lost, "-findings"}, run.ExitOK, ": ok"},
 		{"first run differs", eventInRuns("2|3"), []string{lost, "-findings"}, run.ExitOK, "varies without faults"},

@@ -92,7 +92,7 @@ func TestUpstream(t *testing.T) {
 	}{
 		{"duplicate", script("retry " + increment), []string{lost, "-findings"}, run.ExitSafety, "committed twice: UPDATE kept"},
 		{"function", script("retry SELECT pay()"), []string{lost, "-findings", "-setup", script(function)}, run.ExitSafety, "inserted further rows"},
-		{"retry", script("retry "+increment, "assert SELECT n = 2 FROM kept"), []string{"-fault=error 40001 before commit 1", "-always=SELECT n < 3 FROM kept"}, run.ExitOK, "-upstream cannot replay a run exactly"},
+		{"retry", script("retry "+increment, "assert SELECT n = 2 FROM kept"), []string{"-fault=error 40001 before commit 1", "-always=SELECT n < 3 FROM kept", "-details"}, run.ExitOK, "-upstream cannot replay a run exactly"},
 		{"inside a batch", script("retry BEGIN; "+increment+"; COMMIT; SELECT 1", "assert SELECT n = 2 FROM kept"), []string{"-fault=cut before commit 1"}, run.ExitOK, ": ok"},
 		{"state inside a batch", script("do BEGIN; " + increment + "; COMMIT; DELETE FROM kept"), []string{"-always=SELECT n < 2 FROM kept"}, run.ExitSafety, "does not pass even without faults"},
 		{"whole query", script("do " + increment + "; SELECT current_query()"), []string{"-fault=cut before commit 1"}, run.ExitVacuous, "because it calls current_query"},

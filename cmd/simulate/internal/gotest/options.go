@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/program"
 	"simulacrum/simtest/run"
@@ -63,6 +64,7 @@ type options struct {
 	cover                       bool
 	coverPackages, coverProfile string
 
+	waive    checker.Waivers
 	out      string   // the folder for failing seeds
 	repeated []string // the given flags that change a run
 }
@@ -92,6 +94,7 @@ func (o *options) flagSet() *flag.FlagSet {
 	f.BoolVar(&o.race, "race", false, "detect data races")
 	f.StringVar(&o.allowRace, "allow-race", "", "ignore a race if this `regexp` matches a frame of either access")
 	f.BoolVar(&o.leaks, "leaks", false, "fail if any goroutine that the tests have started does not end")
+	f.Var(&o.waive, "waive", checker.WaiveUsage)
 	f.IntVar(&o.count, "count", 1, "run each test `n` times for each seed")
 	f.IntVar(&o.parallel, "parallel", defaultParallel, "run up to `n` parallel tests at a time")
 	f.StringVar(&o.list, "list", "", "list the tests that match this `regexp`, and run none")

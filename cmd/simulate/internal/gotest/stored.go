@@ -186,7 +186,7 @@ func (b *testBinary) load(in invocation) (tests *program.Tests, err error) {
 	if err != nil {
 		return nil, &run.UsageError{What: err.Error()}
 	}
-	tests.FailOnLeaks = o.leaks
+	tests.FailOnLeaks, tests.Waive = o.leaks, o.waive
 	tests.DrawsPauses = o.drawsPauses
 	tests.Tags = o.tags
 	b.loaded[key] = tests

@@ -44,7 +44,7 @@ func (t *tester) sweep(p *printer, module, dir string) error {
 	if err != nil {
 		return err
 	}
-	tests.FailOnLeaks = t.leaks
+	tests.FailOnLeaks, tests.Waive = t.leaks, t.waive
 	tests.DrawsPauses = t.drawsPauses
 	tests.Tags = t.tags
 	if tests.Scratch, err = os.MkdirTemp("", "simulate-native-"); err != nil {

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/internal/app/outside"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/runner"
@@ -51,6 +52,7 @@ func Main(c *output.Console, args []string) int {
 	f.StringVar(&cfg.Scenario, "scenario", "live", "the `scenario` that describes the cluster: a name or a file")
 	f.Uint64Var(&cfg.Seed, "seed", 1, "the `seed` of the simulation")
 	f.StringVar(&cfg.Dialect, "dialect", "", "the SQL `dialect` of new connections: postgresql or cockroachdb (default: the scenario's)")
+	f.Var((*checker.Waivers)(&cfg.Waive), "waive", checker.WaiveUsage)
 	f.StringVar(&cfg.Isolation, "isolation", "", scenarios.IsolationUsage)
 	f.StringVar(&cfg.RootPassword, "root-password", "", "require passwords from all users, and give root this `password`; it is printed and recorded")
 	pace := f.String("pace", "real", "`pace` of virtual time: real, fast (skips the waits for responses), or virtual seconds per second")
@@ -134,7 +136,7 @@ func serve(c *output.Console, cfg live.Config, out string) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if cfg.Past != nil && cfg.Isolation != "" && cfg.Isolation != r.Scenario.Isolation {
+	if cfg.Past != nil && cfg.Isolation != "" && cfg.Isolation != cmp.Or(r.Scenario.Isolation, scenarios.Upgraded) {
 		return 0, &run.UsageError{What: "-from replays a session at the isolation level of its recording", Remedy: "drop -isolation"}
 	}
 	if cfg.Past != nil && cfg.RootPassword != "" && cfg.RootPassword != r.Scenario.Workload.RootPassword {

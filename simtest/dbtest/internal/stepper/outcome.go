@@ -1,6 +1,7 @@
 package stepper
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -44,7 +45,7 @@ func (s *session) outcome(r *scenarios.Result, err error) *Outcome {
 	if search := r.RaceSearch().Search; search != nil {
 		r.Verdicts = append(r.Verdicts, search.JudgeLostUpdates())
 	}
-	o := &Outcome{Verdicts: r.Verdicts, Caveats: r.Caveats(), Hash: r.Hash, End: time.Duration(r.End), Inputs: s.recorded, Effects: map[int]Span{}}
+	o := &Outcome{Verdicts: r.Verdicts, Caveats: slices.Concat(r.Remarks().Warnings(r.Scenario.Waive), r.Remarks().Details()), Hash: r.Hash, End: time.Duration(r.End), Inputs: s.recorded, Effects: map[int]Span{}}
 	o.Obligations = r.Outcome().Obligations()
 	if t := s.traffic; t != nil {
 		o.Statements, o.Commits, o.RowCommits = t.Statements, t.Commits, t.RowCommits
