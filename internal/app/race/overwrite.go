@@ -75,11 +75,12 @@ func (o overwrite) doubt() doubt {
 	return ""
 }
 
-// replacesText reports whether the written value is no number or document, and has nothing of the outdated one.
-// That is what a user's input looks like.
+// replacesText reports whether the written value looks like a user's input: it is no number or document, and
+// does not extend the outdated value at either end.
 func (o overwrite) replacesText() bool {
 	_, isScalar := fieldsOf(o.written)[""]
-	return isScalar && rowtext.ParseNumber(o.written) == nil && (o.stale == "" || !strings.Contains(o.written, o.stale))
+	extends := o.stale != "" && o.written != o.stale && (strings.HasPrefix(o.written, o.stale) || strings.HasSuffix(o.written, o.stale))
+	return isScalar && rowtext.ParseNumber(o.written) == nil && !extends
 }
 
 // usesCurrent reports whether the request has read the current value, and visibly computes from it.

@@ -34,7 +34,7 @@ func TestOverwrites(t *testing.T) {
 		{"a routine computes it", "5; 6; 6", "refresh(1)", as(throughCode), overwriteDoubt},
 		{"a second read may have been ignored", "5; 6; 6", "6", reread, rereadDoubt},
 		{"a reloaded row is saved", "5; 6; 6", "6", func(o *overwrite) { o.reread, o.changesOthers = true, true }, sound},
-		{"the same new text", "a; x; x", "'x'", nil, overwriteDoubt},
+		{"the same new text", "a; x; x", "'x'", nil, textDoubt},
 		{"the same first number", "NULL; 7; 7", "7", nil, overwriteDoubt},
 
 		{"a whole object is saved", "a; x; a", "'a'", withOthers, lost},
@@ -43,10 +43,11 @@ func TestOverwrites(t *testing.T) {
 		{"an element of JSON is dropped", `[1]; [1, 2]; [1, 3]`, "$1", nil, lost},
 		{"a list is replaced", "{a}; {a,b}; {c}", "$1", withOthers, overwriteDoubt},
 		{"a list keeps both", "{a}; {a,b}; {a,b,c}", "$1", nil, overwriteDoubt},
-		{"the old value is typed again", "a; x; a", "'a'", nil, overwriteDoubt},
+		{"the old value is typed again", "a; x; a", "'a'", nil, textDoubt},
+		{"a text is extended", "a; ax; ay", "'ay'", nil, overwriteDoubt},
 		{"a guard permits the way back", "new; paid; new", "'new'", func(o *overwrite) { o.form, o.changesOthers = guarded, true }, guardDoubt},
 
-		{"a rename", "a; x; y", "'y'", withOthers, overwriteDoubt},
+		{"a rename", "a; x; y", "'y'", withOthers, textDoubt},
 		{"another number", "5; 9; 7", "7", nil, overwriteDoubt},
 		{"another number after a second read", "5; 9; 7", "7", reread, sound},
 		{"a maximum", "5; 9; 9", "7", as(combined), sound},

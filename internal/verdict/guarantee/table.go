@@ -214,7 +214,7 @@ var table = []Guarantee{
 
 // aboutTheTest lists the checks that judge the test itself, or only measure.
 var aboutTheTest = []string{
-	"vacuity", "obligations", "require", "limits", "faults", "failure", "replay", "swarm", "internal",
+	"vacuity", "obligations", "unjudged", "require", "limits", "faults", "failure", "replay", "swarm", "internal",
 	"agreement", "transactions-agreement", "evidence", "availability", "home", "tpmc", "causal-reverse",
 }
 
