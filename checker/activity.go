@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"slices"
 	"sort"
 
 	"simulacrum/checker/history"
@@ -115,89 +116,33 @@ func conflicts(h *history.History) int {
 	return count
 }
 
-// FirstSuccess is when something first worked after everything had healed: a
-// range, a client, a transaction that was open.
-type FirstSuccess struct {
-	Name string
-	// InVain is the longest time, in ns, for which it was asked for in vain before that. What
-	// nobody asks for cannot be served.
-	InVain int64
-	// At is virtual ns; history.Never when it never did.
-	At int64
-
-	// stalled is one more than the ID of the slowest operation before At, or 0 if the wait was
-	// within the bound.
-	stalled int
-}
-
-// Liveness asks whether, once all faults had healed at the virtual time healed,
-// everything named worked again, and was not asked for in vain for longer than the bound
-// (ns) before that. Nothing named is vacuous.
-func Liveness(healed, bound int64, firsts []FirstSuccess) Verdict {
-	v := Verdict{Check: "liveness", Valid: OK}
-	var last FirstSuccess
-	late, never, longest := 0, 0, int64(0)
-	for i, f := range firsts {
-		if i == 0 || f.At > last.At {
-			last = f
-		}
-		longest = max(longest, f.InVain)
-		if f.At != history.Never && f.InVain <= bound {
-			continue
-		}
-		if late++; v.WrongOps == nil && f.stalled > 0 {
-			v.WrongOps = []int{f.stalled - 1}
-		}
-		if f.At == history.Never {
-			never++
-		}
-		if len(v.Details) < maxDetails {
-			at := "never"
-			if f.At != history.Never {
-				at = fmt.Sprintf("only at %s, after requests had failed for %.3f s", history.Clock(f.At), float64(f.InVain)/1e9)
+// Liveness checks that each of the keys was served by a request that began after all faults had healed.
+// Without keys it is vacuous.
+func Liveness(h *history.History, healed int64, keys []string) Verdict {
+	served, slowest := map[string]bool{}, map[string]Wait{}
+	Waits(h, healed, func(op *history.Op, waits []Wait) {
+		WaitsForKeys(op, waits, func(key string, w Wait) {
+			served[key] = served[key] || op.Call >= healed && w.Ending == Served
+			if op.Call >= healed && w.Length() >= slowest[key].Length() {
+				slowest[key] = w
 			}
-			v.Details = append(v.Details, fmt.Sprintf("%s recovered: %s.", f.Name, at))
+		})
+	})
+	v := Verdict{Check: "liveness", Valid: OK, Summary: fmt.Sprintf("%s served after healing at %s", plural(len(keys), "key"), history.Clock(healed))}
+	missing := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return served[key] })
+	for _, key := range missing[:min(len(missing), maxDetails)] {
+		v.Details = append(v.Details, fmt.Sprintf("key %s was never served.", key))
+		if op := slowest[key].Op; op != nil && v.WrongOps == nil {
+			v.WrongOps = []int{op.ID}
 		}
 	}
-	v.Counts = []Count{{"observed", int64(len(firsts))}, {"late", int64(late)}, {"never", int64(never)}, {"longest in vain (ms)", longest / 1e6}}
-	limit := fmt.Sprintf("%.1f s of healing at %s", float64(bound)/1e9, history.Clock(healed))
+	v.Counts = []Count{{"observed", int64(len(keys))}, {"never", int64(len(missing))}}
 	switch {
-	case late > 0:
-		v.Valid, v.Since, v.Summary = Violation, healed, fmt.Sprintf("%d of %d did not recover within %s", late, len(firsts), limit)
-	case len(firsts) == 0:
+	case len(missing) > 0:
+		v.Valid, v.Since = Violation, healed
+		v.Summary = fmt.Sprintf("%d of %d keys did not recover after healing at %s", len(missing), len(keys), history.Clock(healed))
+	case len(keys) == 0:
 		v.Valid, v.Summary = Vacuous, "no requests after healing"
-	default:
-		v.Summary = fmt.Sprintf("all %d recovered within %s; %s was last", len(firsts), limit, last.Name)
 	}
 	return v
-}
-
-// FirstSuccessByKey reads from a history when each of the keys was first served after
-// healing, by a request that began then, and for how long it had been asked for in vain:
-// see Unserved, with the same bound (ns).
-func FirstSuccessByKey(h *history.History, healed, bound int64, keys []string) []FirstSuccess {
-	since := &history.History{}
-	for _, op := range h.Ops {
-		if op.Call >= healed {
-			since.Ops = append(since.Ops, op)
-		}
-	}
-	d := DemandOf(since, nil)
-	out := make([]FirstSuccess, 0, len(keys))
-	for _, k := range keys {
-		f := FirstSuccess{Name: "key " + k, At: history.Never}
-		if served := d.served[k]; len(served) > 0 {
-			f.At = served[0]
-		}
-		for _, s := range d.inVain(k, Window{healed, f.At}, bound/4) {
-			f.InVain = max(f.InVain, s.To-s.From)
-		}
-		if f.At == history.Never || f.InVain > bound {
-			if ops := d.slowest(k, Window{healed, f.At}); len(ops) > 0 {
-				f.stalled = ops[0] + 1
-			}
-		}
-		out = append(out, f)
-	}
-	return out
 }

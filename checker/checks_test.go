@@ -224,37 +224,12 @@ func TestActivity(t *testing.T) {
 		t.Errorf("%s", v)
 	}
 	wants(t, Availability(h, nil, history.Never), OK, "longest outage 40.000 s from T+10")
-	live := func(key string, bound int64) Verdict {
-		return Liveness(3e9, bound, FirstSuccessByKey(h, 3e9, bound, []string{key}))
-	}
-	wants(t, live("x", 10e9), Violation, "had failed for 45.000 s")
-	wants(t, live("x", 50e9), OK, "key x was last")
-	wants(t, live("y", 50e9), Violation, "never")
+	wants(t, Liveness(h, 3e9, []string{"x"}), OK, "1 key served")
+	wants(t, Liveness(h, 6e9, []string{"x"}), Violation, "did not recover")
+	wants(t, Liveness(h, 3e9, []string{"y"}), Violation, "did not recover")
 	line(h, "c", 60e9, 61e9, history.OK, 0, history.Action{F: history.Scan, Key: "x", Arg: history.Rows(history.Row{Key: "x"}, history.Row{Key: "y"})})
-	wants(t, live("y", 50e9), OK, "key y was last")
-	wants(t, Liveness(0, 1, nil), Vacuous, "no requests")
-}
-
-// While nobody asks for a key the clock of its liveness stands still, and an answer is one
-// whatever it says.
-func TestLivenessOfRareKeys(t *testing.T) {
-	const second = int64(1e9)
-	after := func(ends ...int64) Verdict { // a request of five seconds before each, in vain but for the last
-		h := &history.History{}
-		for i, end := range ends {
-			op := line(h, "a", (end-5)*second, end*second, history.Fail, 0, history.Action{F: history.CAS, Key: "x"})
-			if i == len(ends)-1 {
-				op.Err = history.ConditionFailed
-			}
-		}
-		return Liveness(0, 20*second, FirstSuccessByKey(h, 0, 20*second, []string{"x"}))
-	}
-	wants(t, after(5, 40), OK, "key x was last")
-	wants(t, after(5, 10, 15, 20, 25), Violation, "had failed for 25.000 s")
-	h := &history.History{}
-	line(h, "a", 0, 5*second, history.Fail, 0, w(1))
-	line(h, "a", 40*second, 45*second, history.Fail, 0, w(1))
-	wants(t, Liveness(0, 20*second, FirstSuccessByKey(h, 0, 20*second, []string{"x"})), Violation, "never")
+	wants(t, Liveness(h, 3e9, []string{"y"}), OK, "1 key served")
+	wants(t, Liveness(h, 0, nil), Vacuous, "no requests")
 }
 
 // Silence is counted while somebody waits: through errors and the pauses after them, but not

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -48,17 +49,17 @@ var actionNames = map[history.F]string{
 // The verdict is unknown if a kind never succeeded but the evidence is too thin to blame the
 // system, and vacuous if nothing was requested after healing, or if a kind failed throughout the run.
 func LivenessByKind(h *history.History, healed, bound, end int64) Verdict {
-	kinds, keys := demandAfter(h, healed, end)
+	kinds, keys := servicesAfter(h, healed, end)
 	l := &livenessCheck{healed: healed, bound: bound, end: end}
-	for _, kind := range kinds.keys {
-		l.judgeKind(kinds, kind)
+	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
+		l.judgeKind(kinds[kind], kind)
 	}
-	for _, key := range keys.keys {
-		l.judgeKey(keys, key)
+	for _, key := range slices.Sorted(maps.Keys(keys)) {
+		l.judgeKey(keys[key], key)
 	}
 	v := Verdict{Check: "liveness", Valid: OK, Counts: []Count{
-		{"observed", int64(len(kinds.keys) + len(keys.keys))}, {"late", int64(len(l.failures))}, {"never", l.never},
-		{"longest in vain (ms)", l.longest / 1e6}, {"kinds", int64(len(kinds.keys))}, {"not retried", l.notRetried},
+		{"observed", int64(len(kinds) + len(keys))}, {"late", int64(len(l.failures))}, {"never", l.never},
+		{"longest in vain (ms)", l.longest / 1e6}, {"kinds", int64(len(kinds))}, {"not retried", l.notRetried},
 	}}
 	limit := fmt.Sprintf("%.1f s after healing at %s", float64(bound)/1e9, history.Clock(healed))
 	untested := UnansweredKind(h)
@@ -104,45 +105,24 @@ func UnansweredKind(h *history.History) string {
 	return ""
 }
 
-// demandAfter returns the requests after healing, grouped by kind and by key. A single action is
-// also grouped by kind and key together, so that reads of a key do not hide that its writes hang.
-func demandAfter(h *history.History, healed, end int64) (kinds, keys *Demand) {
-	kinds, keys = newDemand(), newDemand()
-	kinds.ops, keys.ops = h.Ops, h.Ops
-	lastCall := map[string]int64{}
-	for i := range h.Ops {
-		lastCall[h.Ops[i].Client] = max(lastCall[h.Ops[i].Client], h.Ops[i].Call)
-	}
-	anyKind := newDemand()
-	for i := range h.Ops {
-		op := &h.Ops[i]
-		w := Window{max(op.Call, healed), op.Return}
-		if op.Return == history.Never {
-			w.To = max(end, op.Call)
-			if lastCall[op.Client] > op.Call { // the client crashed, so it was not waiting
-				w.To = op.Call
-			}
+// servicesAfter returns the waits after healing, grouped by kind and by key. A single action is also
+// grouped by kind and key together, so that reads of a key do not hide that its writes hang.
+func servicesAfter(h *history.History, healed, end int64) (kinds, keys Services) {
+	kinds, keys = Services{}, Services{}
+	Waits(h, end, func(op *history.Op, waits []Wait) {
+		w, kind := waits[len(waits)-1], KindOf(op)
+		if w.From = max(w.From, healed); min(w.To, op.Return) < healed {
+			return
 		}
-		if op.Err == history.Undone || w.To < healed {
-			continue
-		}
-		kind := KindOf(op)
-		kinds.add(kind, w, Answered(op))
+		kinds.Add(kind, w)
 		if op.Call < healed {
-			continue // a fault may have lost this request, which says nothing about its key
+			return // a fault may have lost this request, which says nothing about its key
 		}
-		anyKind.note(op, w, false)
+		WaitsForKeys(op, waits, func(key string, w Wait) { keys.Add("request for key "+key, w) })
 		if len(op.Actions) == 1 && op.Actions[0].F != history.Scan {
-			keys.add(kind+" of key "+op.Actions[0].Key, w, Answered(op))
+			keys.Add(kind+" of key "+op.Actions[0].Key, w)
 		}
-	}
-	for _, key := range anyKind.keys {
-		name := "request for key " + key
-		keys.keys = append(keys.keys, name)
-		keys.asked[name], keys.served[name] = anyKind.asked[key], anyKind.served[key]
-	}
-	kinds.sort()
-	keys.sort()
+	})
 	return kinds, keys
 }
 
@@ -159,16 +139,16 @@ type livenessCheck struct {
 	longest           int64
 }
 
-func (l *livenessCheck) judgeKind(d *Demand, kind string) {
-	if l.waitedTooLong(d, kind) {
+func (l *livenessCheck) judgeKind(s *Service, kind string) {
+	if l.waitedTooLong(s, kind) {
 		return
 	}
-	attempts, late := len(d.asked[kind]), l.lateAttempts(d, kind)
+	attempts, late := len(s.Waits), l.lateAttempts(s)
 	switch {
-	case len(d.served[kind]) > 0:
+	case s.Count(Served) > 0:
 		l.served++
 	case late > 0 && attempts >= conclusiveAttempts:
-		l.neverSucceeded(d, kind)
+		l.neverSucceeded(s, kind)
 	case late > 0:
 		l.inconclusive = fmt.Sprintf("no %s succeeded after healing, but %s cannot show a lack of progress", kind, plural(attempts, "attempt"))
 	case l.end < l.healed+l.bound:
@@ -178,11 +158,11 @@ func (l *livenessCheck) judgeKind(d *Demand, kind string) {
 	}
 }
 
-func (l *livenessCheck) judgeKey(d *Demand, name string) {
+func (l *livenessCheck) judgeKey(s *Service, name string) {
 	switch {
-	case l.waitedTooLong(d, name), len(d.served[name]) > 0:
-	case l.lateAttempts(d, name) >= conclusiveAttempts:
-		l.neverSucceeded(d, name)
+	case l.waitedTooLong(s, name), s.Count(Served) > 0:
+	case l.lateAttempts(s) >= conclusiveAttempts:
+		l.neverSucceeded(s, name)
 	default:
 		l.notRetried++
 	}
@@ -190,37 +170,40 @@ func (l *livenessCheck) judgeKey(d *Demand, name string) {
 
 // waitedTooLong reports whether requests of a group went unanswered for longer than the bound,
 // and records that as a failure.
-func (l *livenessCheck) waitedTooLong(d *Demand, name string) bool {
-	for _, s := range d.inVain(name, Window{l.healed, history.Never}, l.bound/4) {
-		l.longest = max(l.longest, s.To-s.From)
-		if s.To-s.From > l.bound {
-			l.fail(d, name, s.From, fmt.Sprintf("no %s succeeded from %s to %s", name, history.Clock(s.From), history.Clock(s.To)))
-			return true
+func (l *livenessCheck) waitedTooLong(s *Service, name string) bool {
+	for _, o := range s.Outages(0, l.bound/4) {
+		for _, w := range o.Parts {
+			if l.longest = max(l.longest, w.Length()); w.Length() > l.bound {
+				l.fail(s, w.From, fmt.Sprintf("no %s succeeded from %s to %s", name, history.Clock(w.From), history.Clock(w.To)))
+				return true
+			}
 		}
 	}
 	return false
 }
 
 // lateAttempts returns how many requests of a group ended after the bound had passed.
-func (l *livenessCheck) lateAttempts(d *Demand, name string) (n int) {
-	for _, w := range d.asked[name] {
-		if w.To > l.healed+l.bound {
+func (l *livenessCheck) lateAttempts(s *Service) (n int) {
+	for _, w := range s.Waits {
+		if min(w.To, w.Op.Return) > l.healed+l.bound {
 			n++
 		}
 	}
 	return n
 }
 
-func (l *livenessCheck) neverSucceeded(d *Demand, name string) {
-	l.fail(d, name, d.asked[name][0].From, fmt.Sprintf("no %s succeeded in %s", name, plural(len(d.asked[name]), "attempt")))
+func (l *livenessCheck) neverSucceeded(s *Service, name string) {
+	l.fail(s, s.Waits[0].From, fmt.Sprintf("no %s succeeded in %s", name, plural(len(s.Waits), "attempt")))
 }
 
-func (l *livenessCheck) fail(d *Demand, name string, since int64, text string) {
+func (l *livenessCheck) fail(s *Service, since int64, text string) {
 	if len(l.failures) == 0 {
-		l.since, l.stalled = since, d.slowest(name, Window{since, since + l.bound + 1})
+		l.since, l.stalled = since, []int{cmp.Or(s.Longest(Window{since, since + l.bound + 1}).Op, s.Waits[0].Op).ID}
 	}
-	if len(d.served[name]) == 0 {
+	if s.Count(Served) == 0 {
 		l.never++
 	}
 	l.failures = append(l.failures, text)
 }
+
+func seconds(ns int64) string { return fmt.Sprintf("%.3f s", float64(ns)/1e9) }

@@ -7,6 +7,8 @@ import (
 	"simulacrum/checker/history"
 )
 
+const second = int64(1e9)
+
 const milli = second / 1000
 
 // closedLoop returns 30 s of clients that alternate reads and writes over some keys. A request

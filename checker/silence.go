@@ -7,10 +7,6 @@ import (
 	"simulacrum/checker/history"
 )
 
-// patience is how long, in ns, a client may take to ask again and still count as one who
-// waits: after an error it pauses a little.
-const patience = 1e9
-
 // Silence is the longest time, and when it began, in which operations of some clients were
 // under way and none of them was answered. While nobody asks there is nothing to answer.
 func Silence(h *history.History, of func(client string) bool) (length, from int64) {

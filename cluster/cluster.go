@@ -72,8 +72,7 @@ type Cluster struct {
 	// Swarm has the choices of the rounds of LayerTest and AdversaryTest.
 	Swarm swarm.Choices
 
-	boundaries   *forced.Boundaries
-	observeBatch BatchObserver // may be nil
+	boundaries *forced.Boundaries
 
 	sim     *sim.Sim
 	cfg     Config

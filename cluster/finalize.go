@@ -73,9 +73,6 @@ func (f *finalization) try(t env.Task, n *Node) {
 	if err == nil {
 		err = setVersion(t, n, version.Newest.String())
 	}
-	if err == nil && n.old != nil && f.OldVersion() == version.V1 {
-		err = errors.New("version 1 has accepted the setting without effect")
-	}
 	finalized := err == nil
 	switch f.attempt = nil; {
 	case finalized:

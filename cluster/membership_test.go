@@ -6,7 +6,6 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/cluster/invariants"
-	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
 	"simulacrum/db/replica"
@@ -41,7 +40,7 @@ func withSpares(t *testing.T, plan string, look func(s *sim.Sim, c *cluster.Clus
 	c.Boot()
 	served := sim.Time(0)
 	c.Clients()[0].Run(func(task env.Task, session *cluster.Session) {
-		for task.Sleep(100*time.Millisecond) == nil {
+		for task.Sleep(100*time.Millisecond) == nil && s.Now() < sim.Time(19*time.Second) { // so that replicas can be compared at the end
 			if _, err := session.Do(task, []driver.Op{{Kind: driver.Put, Key: []byte("a"), Value: []byte("7")}}, driver.Options{}); err == nil {
 				served = s.Now()
 			}
@@ -141,43 +140,6 @@ func TestDrainHandsOverStopDoesNot(t *testing.T) {
 				}
 			})
 		})
-	}
-}
-
-// A lease that a node wanted to hand over when it was cut off is in force after that, though nobody
-// serves under it, and others would have to wait until it is over: who drains hands it over as well.
-func TestDrainHandsOverWhatWasRevoked(t *testing.T) {
-	// n1's epoch outlasts the cut: it does not expire, and no leader has a reason to contest it.
-	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{"liveness.expiry": int64(20 * time.Second), "rpc.ping_timeout": int64(20 * time.Second)}})
-	defer s.Close()
-	c := cluster.New(s, cluster.Config{Topology: cluster.Uniform(regions, 1, 1, 1), MaxOffset: 500 * time.Millisecond, Network: network.Config{Decode: true}})
-	p, err := nemesis.ParsePlan(`at probe "replica: lease revoked, before transfer" n1 #1 partition isolate n1 for 5s mode=hold`)
-	if err != nil {
-		t.Fatal(err)
-	}
-	c.Boot()
-	c.Clients()[0].Run(func(task env.Task, session *cluster.Session) { // or nobody would have the lease, and all would sleep
-		for s.Now() < sim.Time(11*time.Second) && task.Sleep(100*time.Millisecond) == nil {
-			_, _ = session.Do(task, []driver.Op{{Kind: driver.Put, Key: []byte("a"), Value: []byte("7")}}, driver.Options{})
-		}
-	})
-	s.RunUntil(sim.Time(10 * time.Second))
-	c.Range("r2", nemesis.RangeFault{Kind: nemesis.MoveLease, To: "n1"})
-	s.RunUntil(sim.Time(12 * time.Second))
-	nemesis.Run(s.World(), c, p, nemesis.Options{End: time.Minute})
-	c.Range("r2", nemesis.RangeFault{Kind: nemesis.MoveLease, To: "n2"})
-	s.RunUntil(sim.Time(40 * time.Second))
-	r := c.Nodes()[0].Server().Store().Replica(2)
-	if status := r.LeaseStatus(hlc.Timestamp{}); status != replica.LeaseRevoked || !r.Quiesced() {
-		t.Fatalf("the lease is %s, not revoked in a range that sleeps: %s", status, r)
-	}
-	c.Drain("n1")
-	for c.Alive("n1") {
-		s.RunUntil(s.Now().Add(time.Millisecond))
-	}
-	s.RunUntil(s.Now().Add(time.Second)) // until n2 has heard of all
-	if l := c.Nodes()[1].Server().Store().Replica(2).State().Lease; l.Replica.NodeID == 1 {
-		t.Errorf("n1 ended with %s", l)
 	}
 }
 

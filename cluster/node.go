@@ -112,7 +112,6 @@ func (n *Node) start() {
 		n.encrypted = storage.EncryptionRequired(e)
 		cfg := n.serverConfig()
 		cfg.NewBoundaryFilter = n.cluster.boundaries.NewFilter
-		cfg.ObserveBatches = n.batchObserver()
 		cfg.MoreDisks = e.MoreDisks
 		n.cluster.delayed.Install(&cfg)
 		var err error

@@ -161,11 +161,11 @@ func (c *Cluster) election(ask asked, to string, leader, holder *Node) (*Node, f
 		if next == nil {
 			continue // it has not applied the split
 		}
-		if ask.kind == nemesis.Campaign {
-			return n, func(env.Task) bool { return next.TakeOver() }
+		if ask.kind == nemesis.Campaign { // the leader must agree, or its lease would overlap with the next
+			return leader, func(env.Task) bool { return r.Resign(next.Self()) }
 		}
 		return leader, func(t env.Task) bool {
-			for ok := r.TransferLeadership(next.Self()); ok && !next.IsLeader(); {
+			for ok := r.Resign(next.Self()); ok && !next.IsLeader(); {
 				ok = t.Sleep(askEvery) == nil
 			}
 			return next.IsLeader()

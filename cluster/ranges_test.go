@@ -124,23 +124,22 @@ func TestLeaseTransfer(t *testing.T) {
 	}
 }
 
-// Leadership goes to a replica that does not hold the lease, while proposals are in
-// flight; some are proposed anew, and it comes back to the leaseholder.
+// Leadership moves while proposals are in flight, and the new leader takes the lease.
 func TestLeaderTransfer(t *testing.T) {
-	apart, moved := 0, int64(0)
+	moves := 0
 	reports := underPlan(t, `at T+8s leader-transfer r2,r3 times=8 every=1500ms`,
 		func(s *sim.Sim, c *cluster.Cluster) {
-			begin := s.Now()
+			begin, last := s.Now(), ""
 			for after := 8 * time.Second; after < 20*time.Second; after += 50 * time.Millisecond {
 				s.RunUntil(begin.Add(after))
-				if h, l := at(c, 2); h != "" && l != "" && h != l {
-					apart++
+				holder, leader := at(c, 2)
+				if holder != "" && holder == leader && holder != last {
+					moves, last = moves+1, holder
 				}
 			}
-			moved = count(s, "replica: leadership handed to the leaseholder")
 		})
-	if reports[0].Count < 14 || apart < 10 || moved < 5 {
-		t.Errorf("%s\napart at %d of 240 moments, handed back %d times", reports[0], apart, moved)
+	if reports[0].Count < 14 || moves < 7 {
+		t.Errorf("%s\nthe lease of r2 has moved %d times", reports[0], moves)
 	}
 }
 

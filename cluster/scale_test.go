@@ -38,7 +38,7 @@ func manySplits(n int) [][]byte {
 }
 
 func idle(b *testing.B, cfg cluster.Config, nodes int) {
-	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{"lease.epoch": 1}})
+	s := sim.New(sim.Config{Seed: 1})
 	defer s.Close()
 	layOut(b, s, cfg)
 	s.RunUntil(s.Now().Add(90 * time.Second))

@@ -112,8 +112,8 @@ func TestHoldsExcuseWhatTheyDelayed(t *testing.T) {
 		t.Fatal(err)
 	}
 	hits := []Hit{{At: time.Second, End: 2 * time.Second, Node: "na", Count: 1}, {At: 6 * time.Second, End: 10 * time.Second, Node: "na"}}
-	health := Happened([]Report{{Fault: f, Done: 2, Hits: hits}}).Health(m)
-	if got, want := describeHealth(health), "1s-2s: hold"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+	got := Disruptions([]Report{{Fault: f, Done: 2, Hits: hits}}, m)
+	if len(got) != 1 || got[0].Impact != Holding || got[0].From != time.Second || got[0].To != 2*time.Second {
+		t.Errorf("got %+v, want one hold from 1s to 2s", got)
 	}
 }

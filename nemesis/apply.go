@@ -12,7 +12,7 @@ func (o *occurrence) hold(effects []Effect) {
 			e.Heal()
 		}
 	}
-	o.count = sumOf(effects)
+	o.count, o.delay = sumOf(effects), longestDelay(effects)
 }
 
 // sumOf returns a function that adds up the counts of the effects.

@@ -145,14 +145,25 @@ func (p *Plan) forces(m Model) []force {
 
 // budget reckons what these forces allow to expect.
 func (m Model) budget(forces []force) Budget {
+	b := Budget{}
+	m.spans(forces, func(from, to time.Duration, in []*force) {
+		why := m.missing(in)
+		b.add(Span{From: from, To: to, Available: why == "", Why: why})
+		b.MaxSkew = max(b.MaxSkew, m.skew(in))
+	})
+	b.grace(m)
+	b.ClocksWithin = b.MaxSkew <= m.MaxOffset
+	return b
+}
+
+// spans calls visit with each period of the fault window in which the same forces are active.
+func (m Model) spans(forces []force, visit func(from, to time.Duration, in []*force)) {
 	edges := []time.Duration{0, m.End}
 	for _, x := range forces {
 		edges = append(edges, min(x.from, m.End), min(x.to, m.End))
 	}
 	slices.Sort(edges)
 	edges = slices.Compact(edges)
-
-	b := Budget{}
 	in := make([]*force, 0, len(forces))
 	for i := range len(edges) - 1 {
 		from, to := edges[i], edges[i+1]
@@ -162,13 +173,8 @@ func (m Model) budget(forces []force) Budget {
 				in = append(in, x)
 			}
 		}
-		why := m.missing(in)
-		b.add(Span{From: from, To: to, Available: why == "", Why: why})
-		b.MaxSkew = max(b.MaxSkew, m.skew(in))
+		visit(from, to, in)
 	}
-	b.grace(m)
-	b.ClocksWithin = b.MaxSkew <= m.MaxOffset
-	return b
 }
 
 // force is one fault during one stretch of time.

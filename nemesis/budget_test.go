@@ -101,13 +101,17 @@ func TestSpreadPrefersZonesAndObeysConstraints(t *testing.T) {
 	}
 }
 
-func TestResetsOfClients(t *testing.T) {
-	p := planOf(t, `at T+1s reset n1|c1 times=2 every=1s
-		at T+3s reset c2
-		at T+4s reset c1|c3
-		at T+5s partition isolate c3
-		at probe "p" n1 #1 reset c3`)
-	if got := fmt.Sprint(p.Resets(threeRegionsModel())); got != "map[c1:[1s 2s] c2:[3s]]" {
-		t.Errorf("got %s", got)
+// threeRegions has one node and one client in each region.
+var threeRegions = Topology{
+	Nodes:   []Place{{Name: "n1", Region: "east", Zone: "a"}, {Name: "n2", Region: "west", Zone: "a"}, {Name: "n3", Region: "north", Zone: "a"}},
+	Clients: []Place{{Name: "c1", Region: "east", Zone: "a"}, {Name: "c2", Region: "west", Zone: "a"}, {Name: "c3", Region: "north", Zone: "a"}},
+	Ranges:  2,
+}
+
+// distances are those of threeRegions: the north is far away.
+func distances(a, b string) time.Duration {
+	if a == "north" || b == "north" {
+		return 140 * time.Millisecond
 	}
+	return 60 * time.Millisecond
 }

@@ -22,7 +22,7 @@ func init() {
 		draw: (*catalogue).clockJump, weight: 1,
 		apply: (*Runner).moveClocks, real: true,
 		evidence: eachEndpoint,
-		cost:     &cost{forces: Model.untilHealed, skews: stepSkew, hinders: alwaysHinders},
+		cost:     &cost{forces: Model.untilHealed, skews: stepSkew},
 	})
 	define(ClockOffset, definition{
 		name: "clock-offset", family: Clock, params: "by", needs: "by", lasting: true,
@@ -30,7 +30,7 @@ func init() {
 		draw: (*catalogue).clockJump, weight: 1,
 		apply: (*Runner).moveClocks, real: true,
 		evidence: eachEndpoint,
-		cost:     &cost{skews: offsetSkew, hinders: alwaysHinders},
+		cost:     &cost{skews: offsetSkew},
 	})
 	define(ClockDrift, definition{
 		name: "clock-drift", family: Clock, params: "ppm", needs: "ppm", lasting: true,
@@ -38,7 +38,7 @@ func init() {
 		draw: (*catalogue).clockDrift, weight: 1,
 		apply:    (*Runner).bendClocks,
 		evidence: eachEndpoint,
-		cost:     &cost{skews: driftSkew, hinders: alwaysHinders},
+		cost:     &cost{skews: driftSkew},
 	})
 	define(ClockStrobe, definition{
 		name: "clock-strobe", family: Clock, params: "by period", needs: "by period", lasting: true,
@@ -46,7 +46,7 @@ func init() {
 		draw: (*catalogue).clockStrobe, weight: 1,
 		apply: (*Runner).strobe, real: true,
 		evidence: eachEndpoint,
-		cost:     &cost{skews: strobeSkew, hinders: alwaysHinders},
+		cost:     &cost{skews: strobeSkew},
 	})
 	define(ClockFreeze, definition{
 		name: "clock-freeze", family: Clock, lasting: true,
@@ -54,7 +54,7 @@ func init() {
 		draw: (*catalogue).clockFreeze, weight: 1,
 		apply:    (*Runner).bendClocks,
 		evidence: eachEndpoint,
-		cost:     &cost{skews: freezeSkew, hinders: alwaysHinders},
+		cost:     &cost{skews: freezeSkew},
 	})
 }
 

@@ -171,6 +171,8 @@ func (t *fakeTarget) Resume(name string) bool {
 	t.frozen[name] = false
 	return true
 }
+func (t *fakeTarget) LongestBusy(string) time.Duration { return 0 }
+
 func (t *fakeTarget) SetSpeed(name string, factor int64) {
 	t.say("speed of %s %d", name, factor)
 	t.speed[name] = factor

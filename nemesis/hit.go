@@ -15,6 +15,8 @@ type Hit struct {
 
 	items    []string // the targets that need evidence
 	evidence []evidence
+	delay    time.Duration // see Disruption
+	rangeID  int64         // likewise
 }
 
 // Each is a report for each time that a fault was done, and where it took its endpoints one

@@ -85,11 +85,6 @@ type cost struct {
 	stalls func(Fault) bool
 	// skews returns bounds on what is added to the targets' clocks.
 	skews func(force) (lo, hi time.Duration)
-	// takesAway reports whether the fault is a Loss, after which a failover is due.
-	takesAway func(Fault) bool
-	// hinders reports whether the fault may slow down the failover after another one. By default it
-	// does if it disables a node or a link between nodes.
-	hinders func(Model, *force) bool
 	// changes records a permanent change of the membership.
 	changes func(*census, *Fault)
 
@@ -99,8 +94,6 @@ type cost struct {
 }
 
 func always[T any](T) bool { return true }
-
-func alwaysHinders(Model, *force) bool { return true }
 
 // kinds has the definitions, by Kind. It does not change after initialization.
 var kinds []*definition

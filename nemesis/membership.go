@@ -52,7 +52,7 @@ func init() {
 		draw: (*catalogue).oneNode, weight: 1, atProbes: true,
 		apply:    (*Runner).loseDisks,
 		evidence: eachEndpoint, destroys: true,
-		cost: &cost{forces: Model.untilRepaired, changes: (*census).loseDisks, disables: always[*force], takesAway: always[Fault], down: true},
+		cost: &cost{forces: Model.untilRepaired, changes: (*census).loseDisks, disables: always[*force], down: true},
 	})
 	define(LoseDisk, definition{
 		name: "lose-disk", family: Membership, nodes: true, named: true,
@@ -60,7 +60,7 @@ func init() {
 		draw: (*catalogue).oneNode, weight: 1, atProbes: true,
 		apply:    (*Runner).loseDisks,
 		evidence: eachEndpoint, feasible: happensOnce, destroys: true,
-		cost: &cost{forces: Model.afterLoss, changes: (*census).loseNodes, disables: always[*force], takesAway: always[Fault], down: true},
+		cost: &cost{forces: Model.afterLoss, changes: (*census).loseNodes, disables: always[*force], down: true},
 	})
 	define(NeedSnapshot, definition{
 		name: "snapshot", family: Membership, lasting: true, nodes: true,

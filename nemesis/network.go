@@ -26,7 +26,6 @@ func init() {
 		cost: &cost{
 			disables:  hasUnknownVictim,
 			deadLinks: func(m Model, x force) []cut { return x.cuts(m.Topology) },
-			takesAway: func(f Fault) bool { return f.Shape == Isolate },
 		},
 	})
 	define(Degrade, definition{
@@ -39,7 +38,6 @@ func init() {
 		cost: &cost{
 			disables:  func(x *force) bool { return hasUnknownVictim(x) && x.Link.hopeless() },
 			deadLinks: Model.deadByDegradation,
-			hinders:   Model.delaysNodes,
 		},
 	})
 	define(Reset, definition{
@@ -350,23 +348,6 @@ func (m Model) farSide(x *force) []string {
 	return m.Topology.everyone()
 }
 
-// flapping is a cut between some of these voters that comes again before they have settled; nil if
-// there is none. A leader on the wrong side is deposed only when it has been alone for a while,
-// which such a cut never lets pass.
-func flapping(in []*force, voters []string) *force {
-	for _, x := range in {
-		if x.Kind != Partition || x.Times == 1 || x.Every-x.For >= hopelessMoves {
-			continue
-		}
-		for _, a := range voters {
-			if slices.ContainsFunc(voters, func(b string) bool { return !inTouch(x.dead, a, b) }) {
-				return x
-			}
-		}
-	}
-	return nil
-}
-
 // redialPause is the most that passes between the end of a connection that stood and the next
 // attempt.
 const redialPause = 75 * time.Millisecond
@@ -429,26 +410,4 @@ func (m Model) deadByResets(x force) []cut {
 		}
 	}
 	return all
-}
-
-// Resets returns, by client name, the times at which the plan resets a client's connections to a node.
-// It leaves out faults that wait for a probe, so it is meant for the result of Happened.
-func (p *Plan) Resets(m Model) map[string][]time.Duration {
-	nodes := names(m.Topology.All())
-	hasNode := func(side []string) bool { return len(without(side, nodes)) < len(side) }
-	times := map[string][]time.Duration{}
-	for _, f := range p.Faults {
-		if f.Kind != Reset || f.At.Probe != "" {
-			continue
-		}
-		near, far := m.Topology.group(f.Who[0], true), m.farSide(&force{Fault: f})
-		for _, client := range names(m.Topology.Clients) {
-			if slices.Contains(near, client) && hasNode(far) || slices.Contains(far, client) && hasNode(near) {
-				for _, span := range f.spans(f.At.T, m.End) {
-					times[client] = append(times[client], span[0])
-				}
-			}
-		}
-	}
-	return times
 }

@@ -16,7 +16,7 @@ func init() {
 		doc:      "the operator performs an operation that the system declares on each node",
 		apply:    (*Runner).operate,
 		evidence: eachEndpoint, supported: implements[Operator], feasible: Fault.undeclaredOperation,
-		cost: &cost{forces: Model.restless, hinders: alwaysHinders},
+		cost: &cost{forces: Model.restless},
 	})
 }
 

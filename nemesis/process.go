@@ -60,7 +60,7 @@ func init() {
 
 var (
 	// outage is the cost of a fault that ends processes.
-	outage = &cost{disables: always[*force], takesAway: always[Fault], down: true}
+	outage = &cost{disables: always[*force], down: true}
 	// unresponsive is the cost of a fault whose targets may keep running, but do no work.
 	unresponsive = &cost{disables: always[*force], down: true}
 )
@@ -192,22 +192,30 @@ func (r *Runner) pause(x *running, o *occurrence) {
 	}
 }
 
-// slow slows processors. Of overlapping faults the hardest holds.
+// slow slows processors, and measures how long events can have waited. Of overlapping faults the hardest holds.
 func (r *Runner) slow(x *running, o *occurrence) {
 	names := r.victims(x)
 	o.count = r.present(x, o, names).Count
-	set := func(e *endpoint) { r.t.SetSpeed(e.name, slices.Max(append([]int64{1}, e.slow...))) }
+	set := func(e *endpoint) {
+		e.longestBusy = max(e.longestBusy, r.t.LongestBusy(e.name))
+		r.t.SetSpeed(e.name, slices.Max(append([]int64{1}, e.slow...)))
+	}
 	for _, n := range names {
 		e := r.endpoint(n)
 		e.slow = append(e.slow, x.Factor)
-		set(e)
+		if set(e); len(e.slow) == 1 {
+			e.longestBusy = 0
+		}
 	}
 	o.heal = func() {
+		var longest time.Duration
+		o.delay = func() time.Duration { return longest }
 		for _, n := range names {
 			e := r.endpoint(n)
 			i := slices.Index(e.slow, x.Factor)
 			e.slow = slices.Delete(e.slow, i, i+1)
 			set(e)
+			longest = max(longest, e.longestBusy)
 		}
 	}
 }
@@ -256,23 +264,4 @@ func (g *catalogue) blackout() []string {
 		return []string{"all"}
 	}
 	return g.several(2 + g.IntN(max(1, len(g.Model.Topology.Nodes)*2/3)))
-}
-
-// Paused lists when the plan has clients paused, by name. A plan that was made of what
-// happened waits for no probe, and knows all of them.
-func (p *Plan) Paused(m Model) map[string][]Span {
-	all := map[string][]Span{}
-	for _, f := range p.Faults {
-		if f.Kind != Pause || f.At.Probe != "" {
-			continue
-		}
-		for _, x := range m.forces(f) {
-			for _, who := range x.who {
-				if slices.ContainsFunc(m.Topology.Clients, func(c Place) bool { return c.Name == who }) {
-					all[who] = append(all[who], Span{From: x.from, To: x.to})
-				}
-			}
-		}
-	}
-	return all
 }

@@ -55,8 +55,8 @@ func TestRackIsAPlace(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	losses, _ := p.Losses(Model{Topology: topo, End: time.Minute})
-	if len(losses) != 1 || losses[0].What != "rack" || strings.Join(losses[0].Nodes, ",") != "n2,n5" {
+	losses := Disruptions([]Report{{Fault: p.Faults[0], Count: 1, Hits: []Hit{{Count: 1}}}}, Model{Topology: topo, End: time.Minute})
+	if len(losses) != 1 || losses[0].Extent != "rack" || strings.Join(losses[0].Endpoints, ",") != "n2,n5" {
 		t.Errorf("%+v", losses)
 	}
 	for _, place := range []string{"rack:us-east/a/4", "rack:us-east/b/2"} {

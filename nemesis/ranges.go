@@ -26,7 +26,7 @@ func init() {
 		name: "lease-transfer", family: Ranges, params: "to", asks: true,
 		doc:  "leases are transferred to the named node, or to the next in turn",
 		draw: (*catalogue).ranges, drawable: hasRanges, weight: 2, atProbes: true,
-		apply: askRanges(MoveLease), cost: &cost{forces: Model.restless, hinders: alwaysHinders},
+		apply: askRanges(MoveLease), cost: &cost{forces: Model.restless},
 		evidence: eachSelector, feasible: Fault.checkRequest,
 	})
 	define(LeaderTransfer, definition{
@@ -82,7 +82,7 @@ func init() {
 }
 
 var (
-	leaderChange = &cost{forces: Model.restless, hinders: alwaysHinders, deposes: true}
+	leaderChange = &cost{forces: Model.restless, deposes: true}
 	rangeChange  = &cost{forces: Model.restless}
 )
 

@@ -109,6 +109,7 @@ type occurrence struct {
 	hit   int // index of the report's Hits
 	heal  func()
 	count func() int64
+	delay func() time.Duration // may be nil
 	timer env.Timer
 
 	evidence []evidence
@@ -118,22 +119,23 @@ type occurrence struct {
 // endpoint is what the runner holds against one process. Faults overlap: it is
 // started again when the last one lets go.
 type endpoint struct {
-	name    string
-	down    int     // faults that keep it from running
-	paused  int     // faults that keep it frozen
-	slow    []int64 // factors in force
-	gone    bool    // its disk is lost and nobody replaces it
-	spare   bool    // it has not joined yet
-	leaving bool    // it was asked to decommission
-	clock   int     // clock faults in force that end of themselves
-	home    time.Duration
-	stepped bool // its clock was moved and not put back
-	bends   []*bend
-	acting  *bend  // the one of bends that is in force at the target, since bentAt
-	bending Effect // of acting
-	bentAt  time.Duration
-	reviver env.Timer
-	starts  []time.Duration // when the runner started it
+	name        string
+	down        int           // faults that keep it from running
+	paused      int           // faults that keep it frozen
+	slow        []int64       // factors in force
+	longestBusy time.Duration // under them
+	gone        bool          // its disk is lost and nobody replaces it
+	spare       bool          // it has not joined yet
+	leaving     bool          // it was asked to decommission
+	clock       int           // clock faults in force that end of themselves
+	home        time.Duration
+	stepped     bool // its clock was moved and not put back
+	bends       []*bend
+	acting      *bend  // the one of bends that is in force at the target, since bentAt
+	bending     Effect // of acting
+	bentAt      time.Duration
+	reviver     env.Timer
+	starts      []time.Duration // when the runner started it
 }
 
 // superviseEvery is how often the runner looks for processes that died of
@@ -297,6 +299,9 @@ func (r *Runner) Reports() []Report {
 		rep.Hits = slices.Clone(rep.Hits)
 		rep.idleParameters = idleParameters(x.degradations)
 		for i, o := range x.begun {
+			if rep.Hits[i].rangeID = o.rangeID; o.delay != nil {
+				rep.Hits[i].delay = o.delay()
+			}
 			for _, e := range o.evidence {
 				rep.Hits[i].evidence = append(rep.Hits[i].evidence, e.settled())
 			}

@@ -29,7 +29,7 @@ func init() {
 		doc:      "a rare but legal path is forced; the probes that start with buggify: name the paths",
 		apply:    withScheduler((*Runner).buggify),
 		evidence: eachEndpoint, supported: implements[Scheduler],
-		cost: &cost{stalls: func(f Fault) bool { return f.Rate >= hopelessBuggify }, hinders: alwaysHinders},
+		cost: &cost{stalls: func(f Fault) bool { return f.Rate >= hopelessBuggify }},
 	})
 	define(Intercept, definition{
 		name: "intercept", family: Network, params: "mode messages", needs: "messages", lasting: true, onRequest: true,
@@ -41,7 +41,7 @@ func init() {
 }
 
 // stall is the cost of a fault that may block any request.
-var stall = &cost{stalls: always[Fault], hinders: alwaysHinders}
+var stall = &cost{stalls: always[Fault]}
 
 // Scheduler is a Target that can act on single tasks, code paths and kinds of messages. On other
 // targets the faults hold, buggify and intercept have no effect, and no wait is ever reached.

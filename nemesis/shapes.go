@@ -215,3 +215,7 @@ func (g *catalogue) leavesMajority(f Fault, before time.Duration) bool {
 		return len(voters) == most && !m.survives(voters, out, unknown, deadOf(in))
 	})
 }
+
+// isMomentary reports whether faults of the kind are short by nature. An upgrade is a restart, and a
+// frozen clock soon exceeds the maximum offset.
+func (k Kind) isMomentary() bool { return !kinds[k].lasting || k == Upgrade || k == ClockFreeze }

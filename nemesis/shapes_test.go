@@ -62,37 +62,3 @@ func TestLasting(t *testing.T) {
 		}
 	}
 }
-
-func TestImpacts(t *testing.T) {
-	for text, want := range map[string]Impact{
-		"drain n1": Announced, "reset all": Announced, "lease-transfer all": Announced, "leader-transfer all": Deposing,
-		"drain n1,n2": Exiting, "crash n1": Exiting, "power-loss n1": Silent, "disk-stall n1": Silent,
-		"partition partial n1,n2": Silent, "degrade n1 delay=1s": Silent, "degrade n1 delay=1ms": Hindering,
-		"lease-transfer all times=9 every=100ms": Hindering, "buggify all path=lose-answer": Unbounded,
-	} {
-		p, err := ParsePlan("at T+1s " + text + "\nat T+2s crash c1\nat T+2s partition halves c1|n1")
-		if err != nil {
-			t.Fatal(err)
-		}
-		var reports []Report
-		for _, f := range p.Faults {
-			reports = append(reports, Report{Fault: f, Hits: []Hit{{}}})
-		}
-		if got := Disruptions(reports, Model{Topology: threeRegions}); len(got) != 1 || got[0].Impact != want {
-			t.Errorf("%s: got %+v, want one with the impact %d", text, got, want)
-		}
-	}
-}
-
-func TestLongDelayDependsOnElection(t *testing.T) {
-	p, err := ParsePlan("at T+1s degrade n1 for 5s delay=20ms jitter=80ms")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for election, want := range map[time.Duration]bool{0: true, 2 * time.Second: true, 401 * time.Millisecond: true, 400 * time.Millisecond: false} {
-		during := p.Health(Model{Topology: threeRegions, End: time.Minute, Election: election})[1]
-		if got := during.Connected("n1", "n2"); got != want {
-			t.Errorf("with an election time-out of %v, Connected = %t, want %t", election, got, want)
-		}
-	}
-}

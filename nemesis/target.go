@@ -43,6 +43,8 @@ type Target interface {
 	Resume(name string) bool
 	// SetSpeed makes all work of the endpoint take factor times as long; 1 is normal.
 	SetSpeed(name string, factor int64)
+	// LongestBusy returns the longest time for which the processor had no idle moment, since SetSpeed.
+	LongestBusy(name string) time.Duration
 
 	// ClockOffset is the endpoint's wall clock less true time.
 	ClockOffset(name string) time.Duration

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/checker/history"
 )
 
@@ -18,16 +19,16 @@ topology = {ranges = 1, replicas = 1, region = [{name = "here", nodes = 1, clien
 	}
 	x := laidOut(t, s, Options{})
 	x.life.Work()
-	longest := func(h *history.History) (d time.Duration) {
-		for _, op := range h.Ops {
-			if op.Return != history.Never && op.Purpose == history.ForWorkload {
-				d = max(d, time.Duration(op.Return-op.Call))
+	var took, waited int64
+	checker.Waits(x.life.Recorder.History(), 0, func(op *history.Op, waits []checker.Wait) {
+		if op.Return != history.Never && op.Purpose == history.ForWorkload {
+			took = max(took, op.Return-op.Call)
+			for _, w := range waits {
+				waited = max(waited, w.Length())
 			}
 		}
-		return d
-	}
-	h := x.life.Recorder.History()
-	if took, waited := longest(h), longest(x.waits(h)); took < 10*time.Second || waited > 5*time.Second {
-		t.Errorf("the longest operation took %v, and the longest wait %v", took, waited)
+	})
+	if time.Duration(took) < 10*time.Second || time.Duration(waited) > 5*time.Second {
+		t.Errorf("the longest operation took %v, and the longest wait %v", time.Duration(took), time.Duration(waited))
 	}
 }

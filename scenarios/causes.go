@@ -51,18 +51,9 @@ func (x *run) causes(r *Result) excuse.Run {
 		GCTTL:           time.Duration(x.Knob("gc.ttl", int64(4*time.Hour))),
 		Skewed:          r.Skewed,
 		FillsGateway:    int64(len(clients)) >= x.inForce(rpc.Knobs(), "rpc.max_calls", 0),
-		LivenessExpiry:  x.contestedExpiry(),
+		LivenessExpiry:  time.Duration(x.inForce(server.Knobs(), "liveness.expiry", 0)),
 		DescriptorLease: time.Duration(x.Knob("sql.lease", int64(30*time.Second))),
 	}
-}
-
-// contestedExpiry returns how long a contested liveness record lasts. It is 0 without epoch-based
-// leases, because only those are contested.
-func (x *run) contestedExpiry() time.Duration {
-	if x.inForce(server.Knobs(), "lease.epoch", 0) == 0 {
-		return 0
-	}
-	return time.Duration(x.Knob("liveness.expiry", int64(defaultExpiry)))
 }
 
 // expirationWhileRunning returns excuse.Run.Expiration.

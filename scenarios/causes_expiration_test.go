@@ -13,12 +13,3 @@ func TestOnlyRareHeartbeatsExcuseExpiration(t *testing.T) {
 		}
 	}
 }
-
-func TestOnlyEpochLeasesExcuseContestedExpiry(t *testing.T) {
-	for epochs, want := range map[string]time.Duration{"0": 0, "1": 30 * time.Second} {
-		x := &run{Resolved: resolveWithFault(t, "crash n2 for 1s", `"liveness.expiry" = "30s", "lease.epoch" = `+epochs)}
-		if got := x.contestedExpiry(); got != want {
-			t.Errorf("lease.epoch = %s: got %v, want %v", epochs, got, want)
-		}
-	}
-}

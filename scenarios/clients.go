@@ -18,6 +18,7 @@ import (
 	"simulacrum/scenarios/internal/txnwatch"
 	"simulacrum/sim"
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/pgbench"
 )
 
 // The types through which programs outside the simulation take part in a run.
@@ -56,6 +57,8 @@ func (x *run) tracksRaces() bool { return x.observesClients() && x.Scenario.trac
 func (x *run) observeClients(cfg *cluster.Config) {
 	if x.tracksRaces() {
 		x.races = racesearch.Start(racesearch.Config(*x.Scenario.races()), raceDatabase{x.life, x.record})
+		w, isPgbench := x.workload.(*pgbench.Workload)
+		x.races.IgnoresResults = isPgbench && !w.UsesResults()
 	}
 	if x.observesClients() {
 		printKey := func(key string) string { return nodestate.PrintKey(x.cluster, key) }

@@ -16,9 +16,8 @@ type cost struct {
 	outer    sim.Errand // of which it is a part
 }
 
-// agreements are what a task waits for while replicas agree: on a command, on a lease, or on
-// the epoch of one.
-var agreements = [...]string{"proposal", "lease request", "lease: epoch"}
+// agreements are what a task waits for while replicas agree: on a command, or on a lease.
+var agreements = [...]string{"proposal", "lease request"}
 
 // Sent implements sim.Errand.
 func (c *cost) Sent(from, to string) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/checker/history"
 	"simulacrum/db/sql/exec"
 	"simulacrum/internal/host/soak"
 	"simulacrum/internal/sqlgen/repro"
@@ -134,14 +135,21 @@ func TestRecordingPlaysWithAnotherSeed(t *testing.T) {
 	s := loadShort(t, "serial-replay")
 	s.Faults.Plan, s.Checks.Liveness = []string{}, spec.Duration(soak.Size(7*time.Second, 20*time.Second))
 	s.Workload.Replay.Changers = 1 // a race between two changes may end differently, which stops a playback
-	first, _ := runFromText(t, s, 1, "")
+	// So may a race between a job and its cancellation.
+	isCanceled := func(op history.Op) bool { return strings.Contains(op.Err, "job canceled") }
+	seed := uint64(1)
+	first, _ := runFromText(t, s, seed, "")
+	for slices.ContainsFunc(first.History.Ops[:50], isCanceled) {
+		seed++
+		first, _ = runFromText(t, s, seed, "")
+	}
 	narrowed := s.Spec()
 	if !(reporter{first}).NarrowWorkload(narrowed, time.Duration(first.History.Ops[40].Call), time.Second) {
 		t.Fatal("the run has no recording")
 	}
 	s = FromSpec(narrowed)
 	s.Checks.Liveness = 20 * spec.Duration(time.Second) // the clients run for this long
-	r, v := runFromText(t, s, 2, "serial-replay")
+	r, v := runFromText(t, s, seed+1, "serial-replay")
 	if done, total := r.recordable.Followed(); v.Valid != checker.OK || done != total || total < 5 {
 		t.Errorf("%d of %d transactions were followed: %+v", done, total, v)
 	}

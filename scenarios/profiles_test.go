@@ -41,7 +41,7 @@ knobs.set = {"lease.duration" = "7s"}`) {
 		if isDense {
 			dense++
 		}
-		if r.Lease != 7*time.Second || (r.Election < time.Second) != isDense {
+		if r.Lease != 7*time.Second+r.MaxOffset || (r.Election < time.Second) != isDense {
 			t.Errorf("seed %d, dense: %t, has a lease of %v and an election time-out of %v", r.Seed, isDense, r.Lease, r.Election)
 		}
 	}

@@ -279,15 +279,12 @@ func TestCheckHoldsOnlyForItsWriter(t *testing.T) {
 
 func TestSleepIsNoOutage(t *testing.T) {
 	soak.Slow(t)
-	for script, want := range map[string]int{
-		"SELECT 1;\n\\sleep 4 s\n": runs.ExitOK,
-		"SELECT 1;\n\\sleep 1 ms\n" + strings.Repeat("SELECT pg_sleep(1);\n", 4): runs.ExitLiveness,
-	} {
+	for _, script := range []string{"SELECT 1;\n\\sleep 4 s\n", "SELECT 1;\n\\sleep 1 ms\n" + strings.Repeat("SELECT pg_sleep(1);\n", 4)} {
 		s, err := Parse(strings.NewReplacer(`"9s"`, `"12s"`, "[checks]", "[checks]\nliveness = '2s'").Replace(fmt.Sprintf(raceScenario, "", script)))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if out, text := runForReport(t, s); out.Exit != want {
+		if out, text := runForReport(t, s); out.Exit != runs.ExitOK {
 			t.Errorf("%q: got %s\n%s", script, out.Outcome, text)
 		}
 	}

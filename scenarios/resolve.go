@@ -11,6 +11,7 @@ import (
 	"simulacrum/db/server"
 	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
+	"simulacrum/db/store"
 	"simulacrum/db/version"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
@@ -49,11 +50,11 @@ type Resolved struct {
 	// Placement is the scenario's bound for copies to be where they belong, widened
 	// likewise. 0: copies stay where they are.
 	Placement time.Duration
-	// Recovery bounds how long a range may take to serve again after the loss of nodes.
-	Recovery Recovery
+	// Failover bounds how long a range may take to serve again after the loss of nodes.
+	Failover time.Duration
 	// DeadlockBound is for how long transactions may wait for each other.
 	DeadlockBound time.Duration
-	// Lease and Election are the durations in force.
+	// Lease is how long a store's support lasts, and Election the shortest election time-out.
 	Lease, Election time.Duration
 }
 
@@ -118,6 +119,7 @@ func (s *Scenario) resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	s = new(*s)
 	s.Isolation = cmp.Or(s.Level(), s.Isolation) // the stored run must state it
 	c := s.Spec().Resolve(seed, namespace)
+	dropRetiredKnobs(c.Scenario)
 	s = FromSpec(c.Scenario)
 	if s.SLO != nil { // objectives are shares of the whole duration
 		s.Pace.StopEarly, s.Pace.ShortTail = false, false
@@ -136,7 +138,7 @@ func (s *Scenario) resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	if c.Plan.HasRaces() { // their wildcards also choose the probes of rules
 		awaitable = slices.Concat(awaitable, server.CoverageProbes())
 	}
-	if err := c.CheckProbes(awaitable); err != nil {
+	if err := c.CheckProbes(slices.Concat(awaitable, retiredProbes[:])); err != nil {
 		return nil, err
 	}
 	r := &Resolved{
@@ -146,13 +148,12 @@ func (s *Scenario) resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	}
 	r.slowness(knobs)
 	r.drawStart(c, written.Vary)
-	r.Recovery = r.failoverTimers(knobs).recovery()
+	r.Failover = r.timers(knobs).Bound()
 	limit := r.offsetLimit(knobs)
 	warnOfLimitedSpread(c.Scenario, limit)
 	c.DrawOffsets(limit)
 	r.Offsets = c.Offsets
 	r.drawPlan(c, probes)
-	r.allowForEpochs(knobs)
 	if written.Pace.BurstSize == 0 && len(s.Pace.Lull) > 0 { // a long window has many bursts
 		s.Pace.BurstSize = min(s.Pace.BurstSize, minDrawnBurstSize)
 	}
@@ -165,7 +166,7 @@ func (s *Scenario) resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 // drawPlan draws the faults, whose shape may lengthen the run.
 func (r *Resolved) drawPlan(c *spec.Resolved, probes []env.Probe) {
 	b := r.bounds(r.Model(), probes)
-	b.Failover = r.Recovery.Node
+	b.Failover = r.Failover
 	c.DrawPlan(b)
 	s, drawn := r.Scenario, FromSpec(c.Scenario)
 	s.Faults.To, s.Duration, s.Pace.Lull, s.Warnings = drawn.Faults.To, drawn.Duration, drawn.Pace.Lull, drawn.Warnings
@@ -199,6 +200,8 @@ func drawRound(rng *rand.Rand, k *env.Knob) int64 {
 // minDrawnBackoffLimit is the lowest limit of an exponential backoff that a seed draws.
 const minDrawnBackoffLimit = 100 * time.Millisecond
 
+const maxDrawnLease = 4 * time.Second
+
 // minGlobalStepTimeout covers the longest commit wait of a range with global reads.
 const minGlobalStepTimeout = 4 * time.Second
 
@@ -222,6 +225,9 @@ func (s *Scenario) drawKnob(rng *rand.Rand, k *env.Knob) int64 {
 		// The first retries may be quick, but polling through a whole outage would take most of a
 		// run's processor time and reach nothing new.
 		return max(spec.DrawKnob(rng, k), int64(minDrawnBackoffLimit))
+	case "lease.duration":
+		// Few faults would outlast a longer lease, so its failover would seldom be tested.
+		return min(spec.DrawKnob(rng, k), int64(maxDrawnLease))
 	case "session.timeout":
 		// A write to a range with global reads waits for closed.lead and up to two clock offsets. A
 		// client that gives up sooner can never commit.
@@ -263,10 +269,11 @@ func (r *Resolved) inForce(knobs []*env.Knob, name string, usual int64) int64 {
 // slowness reads the durations of leases, elections and abandoned locks from the knobs, and extends
 // the bounds of liveness by their excess over the defaults. A missing knob has its default.
 func (r *Resolved) slowness(knobs []*env.Knob) {
-	const lease, election, expiration, grace, idle = 6 * time.Second, 2 * time.Second, 5 * time.Second, 2 * time.Second, 15 * time.Second
-	r.Lease = time.Duration(r.inForce(knobs, "lease.duration", int64(lease)))
+	const lease, election, expiration, grace, idle = 2 * time.Second, 2 * time.Second, 5 * time.Second, 2 * time.Second, 15 * time.Second
+	duration := time.Duration(r.inForce(knobs, "lease.duration", int64(lease)))
+	_, r.Lease = store.SupportTimes(duration, time.Duration(r.inForce(knobs, "closed.lead", 0)), r.MaxOffset)
 	r.Election = time.Duration(r.inForce(knobs, "raft.tick", int64(500*time.Millisecond)) * r.inForce(knobs, "raft.election.ticks", 4))
-	more := 2*max(0, r.Lease-lease) + 4*max(0, r.Election-election)
+	more := 2*max(0, duration-lease) + 4*max(0, r.Election-election)
 	abandoned := time.Duration(r.inForce(knobs, "txn.expiration", int64(expiration)))
 	if Workloads().Transactional(r.Scenario.Workload.Name) {
 		// A transaction whose gateway died is anybody's to abort after the one, and one

@@ -15,6 +15,7 @@ import (
 	"simulacrum/internal/app/racesearch"
 	"simulacrum/internal/base/swarm"
 	"simulacrum/internal/sqlgen/repro"
+	"simulacrum/internal/verdict/availability"
 	"simulacrum/internal/verdict/report"
 	"simulacrum/nemesis"
 	"simulacrum/scenarios/internal/application"
@@ -62,6 +63,8 @@ type Result struct {
 	script      *report.Script    // set by Diagnose
 	costs       []*cost           // of the operations, by id
 	differ      uint64            // the event in which replicas were found to differ; 0: they were not
+
+	availability func() *availability.Model // nil if the run was cut
 
 	races         *racesearch.Search // nil unless the scenario tracks races
 	goals         []runs.EventCount  // what some run of a sweep must have
@@ -229,26 +232,24 @@ func (x *run) judge(r *Result) []checker.Verdict {
 		all = append(all, x.survey.Placement(x.Placement))
 	}
 	all = append(all, x.availabilityVerdicts(r)...)
+	r.outcome.Suspects = x.outages.Suspects
 	if x.programs != nil {
 		idle := len(r.History.Ops) == 0
 		if all = append(all, x.judgePrograms(r)); idle {
-			return append(all, x.livenessOfRanges()...)
+			return all
 		}
 	}
 	if len(x.workload.Universe()) == 0 && len(r.History.Ops) == 0 {
-		return append(all, x.livenessOfRanges()...) // clients that did nothing waited for nothing
+		return all // clients that did nothing waited for nothing
 	}
 	all = append(all, x.outages.AddLate(x.liveness(r.History)))
 	x.judgeTimeouts(r, all)
 	return all
 }
 
-// liveness checks that each key was served again within the bound, and that every client
-// finished its final reads.
+// liveness checks that each key was served after healing, and that every client finished its final reads.
 func (x *run) liveness(h *history.History) checker.Verdict {
-	healed := int64(x.Healed)
-	bound := int64(x.Liveness)
-	v := checker.Liveness(healed, bound, checker.FirstSuccessByKey(x.waits(h), healed, bound, x.workload.Universe()))
+	v := checker.Liveness(h, int64(x.Healed), x.workload.Universe())
 	slowest := time.Duration(0)
 	for _, f := range x.finals {
 		slowest = max(slowest, f.Longest)

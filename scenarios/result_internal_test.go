@@ -85,3 +85,25 @@ func TestMisplacedTowardsTheEnd(t *testing.T) {
 		t.Errorf("at %s: %s", x.sim.Now(), v)
 	}
 }
+
+// happened returns a run without a survey, whose result reports each fault of the plan as injected.
+func happened(t *testing.T, scenario string, knobs map[string]int64) (*run, *Result) {
+	t.Helper()
+	s, err := Load(scenario)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Faults.Families = nil
+	for name, v := range knobs {
+		s.Knobs.Set[name] = spec.Setting{N: v}
+	}
+	r, err := FromSpec(s.Spec().AsWritten()).Resolve(1, testKnobs(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	result := &Result{Resolved: r}
+	for _, f := range r.Plan.Faults {
+		result.Faults = append(result.Faults, nemesis.Report{Fault: f, Done: f.Times, Count: 1, Start: f.At.T})
+	}
+	return &run{Resolved: r}, result
+}

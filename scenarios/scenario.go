@@ -181,6 +181,8 @@ type Checks struct {
 	// Liveness is the time from healing to the first success on every key, with
 	// default knobs.
 	Liveness spec.Duration `toml:"liveness"`
+	// Failover is how long an outage may last. 0: it follows from the knobs.
+	Failover spec.Duration `toml:"failover,omitzero"`
 	// Placement is the time from healing within which every range must have its copies
 	// where they belong, with default knobs. 0: copies stay where they are.
 	Placement spec.Duration `toml:"placement,omitzero"`

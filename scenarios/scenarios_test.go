@@ -28,7 +28,7 @@ var knobsOfTests = func() []*env.Knob {
 	knobs := []*env.Knob{
 		{Name: "rpc.offset_check", Default: 1, Min: 0, Max: 1},
 		{Name: "txn.heartbeat", Default: int64(time.Second), Min: int64(100 * time.Millisecond), Max: int64(time.Minute), Time: true},
-		{Name: "lease.duration", Default: int64(6 * time.Second), Min: int64(2 * time.Second), Max: int64(20 * time.Second), Time: true},
+		{Name: "lease.duration", Default: int64(2 * time.Second), Min: int64(time.Second), Max: int64(20 * time.Second), Time: true},
 	}
 	var texts string // a knob may also be set by a choice of [vary]
 	for _, name := range List() {

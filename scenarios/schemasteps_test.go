@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/checker/history"
 	"simulacrum/db/server"
 	"simulacrum/internal/host/soak"
 	"simulacrum/sim/space"
@@ -85,50 +86,38 @@ topology = {ranges = 1, replicas = 1, region = [{name = "us-east", zones = ["a"]
 	}
 }
 
-// The workload stalls its clients for the duration of a descriptor lease. That is no failure to recover.
-func TestConflictDoesNotSpanHealing(t *testing.T) {
+// The workload stalls its clients for the duration of a descriptor lease, on purpose.
+func TestConflictIsNoOutage(t *testing.T) {
 	soak.Slow(t)
 	t.Parallel()
 	const lease = 5 * time.Second
-	// stallBegins runs the workload with faults that heal at a given time.
-	stallBegins := func(healing time.Duration) time.Duration {
-		s, err := Parse(fmt.Sprintf(`
+	s, err := Parse(fmt.Sprintf(`
 name = "conflict"
-duration = "%v"
+duration = "2s"
 settle = "5m"
 workload = {name = "replay", think = "400ms", client-timeout = "60s", replay = {steps = true, changers = 1, distributed = -1}}
-faults = {families = [], from = "1s", to = "%[1]v"}
+faults = {families = [], from = "1s", to = "2s"}
 checks.liveness = "3s"
 knobs = {perturb = false, set = {"sql.online" = 1, "sql.lease" = "%v"}}
 topology = {ranges = 1, replicas = 1, region = [{name = "us-east", zones = ["a"], nodes = 1, clients = 3}]}
-`, healing, lease))
-		if err != nil {
-			t.Fatal(err)
-		}
-		r, err := s.Resolve(1, server.Knobs(), server.Probes())
-		if err != nil {
-			t.Fatal(err)
-		}
-		res, err := Run(r, Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, v := range res.Verdicts {
-			if v.Valid != checker.OK {
-				t.Errorf("healing at %v: %v", healing, v)
-			}
-		}
-		for _, op := range res.History.Ops {
-			if time.Duration(op.Return-op.Call) > lease {
-				return time.Duration(op.Call)
-			}
-		}
-		t.Fatalf("healing at %v: no transaction has waited for a lease", healing)
-		return 0
+`, lease))
+	if err != nil {
+		t.Fatal(err)
 	}
-	// Up to the stall, the second run equals the first.
-	healing := (stallBegins(2*time.Second) + time.Second/2).Truncate(time.Millisecond)
-	if begins := stallBegins(healing); begins < healing {
-		t.Errorf("the stall begins at %v, before the healing at %v", begins, healing)
+	r, err := s.Resolve(1, server.Knobs(), server.Probes())
+	if err != nil {
+		t.Fatal(err)
+	}
+	res, err := Run(r, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, v := range res.Verdicts {
+		if v.Valid != checker.OK {
+			t.Error(v)
+		}
+	}
+	if !slices.ContainsFunc(res.History.Ops, func(op history.Op) bool { return time.Duration(op.Return-op.Call) > lease }) {
+		t.Error("no transaction has waited for a lease")
 	}
 }

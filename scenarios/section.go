@@ -33,6 +33,7 @@ type section struct {
 	} `toml:"topology"`
 	Workload Workload `toml:"workload"`
 	Checks   struct {
+		Failover   spec.Duration `toml:"failover,omitzero" effect:"limit"`
 		Placement  spec.Duration `toml:"placement,omitzero"`
 		Invariants bool          `toml:"invariants"`
 		Programs   bool          `toml:"programs,omitempty"`
@@ -66,7 +67,7 @@ func (s *Scenario) Spec() *spec.Scenario {
 	t.Constraints, t.LeasePreferences = s.Topology.Constraints, s.Topology.LeasePreferences
 	t.Survive, t.Home = s.Topology.Survive, s.Topology.Home
 	c.Placement, c.Invariants, c.Programs, c.Events = s.Checks.Placement, s.Checks.Invariants, s.Checks.Programs, s.Checks.Events
-	c.Always = s.Checks.Always
+	c.Always, c.Failover = s.Checks.Always, s.Checks.Failover
 	own.Pace = s.Pace.orNil()
 	own.Draws = draws{Pace: s.Vary.Pace, Tail: s.Vary.Tail, Start: s.Vary.Start, Layout: s.Vary.Layout}
 	sections := []spec.Section{own}
@@ -92,7 +93,7 @@ func FromSpec(s *spec.Scenario) *Scenario {
 			Ranges: t.Ranges, Replicas: t.Replicas, Constraints: t.Constraints, LeasePreferences: t.LeasePreferences,
 			Survive: t.Survive, Home: t.Home, Placements: t.Placements, Regions: s.Topology.Regions,
 		},
-		Checks: Checks{Liveness: s.Checks.Liveness, Placement: c.Placement, Invariants: c.Invariants, Programs: c.Programs, Events: c.Events, Always: c.Always},
+		Checks: Checks{Liveness: s.Checks.Liveness, Failover: c.Failover, Placement: c.Placement, Invariants: c.Invariants, Programs: c.Programs, Events: c.Events, Always: c.Always},
 		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO, Require: s.Require, Hardware: s.Hardware,
 		Pace: own.pace(), Vary: Variation{Variation: s.Vary, Pace: own.Draws.Pace, Tail: own.Draws.Tail, Start: own.Draws.Start, Layout: own.Draws.Layout},
 		Application: spec.SectionOf[harness.Application](s), Waive: s.Waive, Warnings: s.Warnings, Origin: s.Origin, loaded: loadedFrom(s),

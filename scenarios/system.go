@@ -79,7 +79,7 @@ func (r *Resolved) setup(opt Options) *harness.Setup {
 		Resolved: r.common(), Probes: append(server.Probes(), server.CoverageProbes()...), KnownKnobs: server.Knobs(),
 		Bounds:      func() nemesis.Bounds { return r.bounds(r.Model(), server.Probes()) },
 		FaultProbes: server.Probes(), Events: rangeEventNames(), RaceEvents: r.raceEvents(),
-		Drain: time.Duration(r.Scenario.Workload.Timeout) + clientsEnd, LivenessChecks: LivenessChecks,
+		Drain: time.Duration(r.Scenario.Workload.Timeout) + clientsEnd, LivenessChecks: LivenessChecks, ClaimsTwins: true,
 		Inputs:       r.Scenario.Workload.Pgbench.inputs(),
 		Epoch:        r.Scenario.Epoch * int64(time.Second),
 		OpenLoop:     r.Params.OpenLoop.Rate > 0,

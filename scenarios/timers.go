@@ -3,37 +3,39 @@ package scenarios
 import (
 	"time"
 
+	"simulacrum/db/store"
 	"simulacrum/internal/verdict/availability"
-	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/spec"
 )
 
-// failoverTimers are the steps of a failover, with the knobs of one run.
-type failoverTimers struct {
-	roundTrip time.Duration // the longest between two nodes
-	request   time.Duration // finds the leaseholder and gets its answer, without any time-out
-	election  time.Duration // the longest election time-out
-	lease     time.Duration // until another replica may take over
-	detection time.Duration // until a silent peer counts as lost
-	redial    time.Duration // until a healed link is used again
-}
+// retransmission is the longest that the network waits before it sends a lost message again.
+const retransmission = 3 * time.Second
 
-func (r *Resolved) failoverTimers(knobs []*env.Knob) failoverTimers {
+// timers returns the times that the database needs, with the knobs of the run.
+func (r *Resolved) timers(knobs []*env.Knob) availability.Timers {
 	knob := func(name string) time.Duration { return time.Duration(r.inForce(knobs, name, 0)) }
-	t := failoverTimers{
-		roundTrip: r.longestRoundTrip(),
-		election:  2 * r.Election, // Raft draws each time-out from one to two times the configured one
-		lease:     r.Lease,
-		detection: knob("rpc.ping_interval") + knob("rpc.ping_timeout"),
-		redial:    knob("rpc.backoff_max") * 3 / 2,
-	}
+	t := availability.Timers{RoundTrip: r.longestRoundTrip(), Starvation: r.Liveness, ClientTimeout: time.Duration(r.Scenario.Workload.Timeout)}
 	// A request may have to connect, look up the range, wake it, elect a leader and acquire a lease.
 	const roundTrips = 16
 	pause := max(knob("kvclient.backoff_min"), knob("kvclient.backoff_max")) * 3 / 2
-	t.request = roundTrips*t.roundTrip + pause + knob("raft.tick") + r.MaxOffset + knob("closed.lead")
-	if knob("lease.epoch") != 0 {
-		t.lease = max(t.lease, knob("liveness.expiry"))
+	t.Request = roundTrips*t.RoundTrip + pause + knob("raft.tick") + r.MaxOffset + knob("closed.lead")
+	// Support ends, or a gateway gives up on a silent node, and a new promise takes one round.
+	round, _ := store.SupportTimes(knob("lease.duration"), 0, 0)
+	detection := knob("rpc.ping_interval") + knob("rpc.ping_timeout")
+	t.Failover = max(r.Lease, detection) + round
+	t.Election = 2 * r.Election // Raft draws each time-out from one to two times the configured one
+	t.Redial = max(knob("rpc.backoff_max")*3/2, retransmission)
+	t.Restart = max(knob("clock.bound")+2*r.MaxOffset+knob("closed.lead"), r.Lease) + t.Election + knob("rpc.backoff_max")*3/2
+	if name := r.Scenario.Workload.Name; Workloads().Transactional(name) || Workloads().SpeaksSQL(name) {
+		t.LostGateway = knob("txn.expiration") + knob("txn.heartbeat")
+		t.LostClient = detection + knob("session.grace")
+	}
+	if Workloads().SpeaksSQL(r.Scenario.Workload.Name) { // its table locks and descriptors last as long as its liveness record
+		t.LostGateway = max(t.LostGateway, knob("liveness.expiry")) + t.Failover
+	}
+	if bound := time.Duration(r.Scenario.Checks.Failover); bound > 0 {
+		t.Request, t.Failover = min(t.Request, bound/2), bound-min(t.Request, bound/2)
 	}
 	return t
 }
@@ -46,43 +48,4 @@ func (r *Resolved) longestRoundTrip() time.Duration {
 		longest = max(longest, trip.Max)
 	}
 	return longest
-}
-
-// failover returns how long requests may wait after the start of a fault.
-func (t failoverTimers) failover(impact nemesis.Impact) time.Duration {
-	switch impact {
-	case nemesis.Announced:
-		return t.request
-	case nemesis.Deposing:
-		return t.request + 2*t.election // the first vote may be split
-	case nemesis.Exiting:
-		return t.request + max(t.lease, t.election) + t.election
-	}
-	return t.detection + t.failover(nemesis.Exiting)
-}
-
-// resume returns how long requests may wait after a range has regained its majority.
-func (t failoverTimers) resume() time.Duration { return t.redial + t.failover(nemesis.Silent) }
-
-// bound returns a fault with its bounds.
-func (t failoverTimers) bound(d nemesis.Disruption) availability.Fault {
-	f := availability.Fault{Disruption: d, Failover: t.failover(d.Impact)}
-	f.FirstUse, f.Rejoin = f.Failover, min(f.Failover, t.failover(nemesis.Deposing))
-	switch d.Impact {
-	case nemesis.Exiting:
-		f.FirstUse = t.request // by then all nodes know of the exit, and its leases have expired
-	case nemesis.Silent:
-		f.Rejoin += t.redial
-	case nemesis.Unbounded:
-		f.FirstUse = availability.Forever
-	}
-	return f
-}
-
-// Recovery is how long requests for a range may wait after a drain, and after the silent loss of a
-// node or a region.
-type Recovery struct{ Drained, Node, Region time.Duration }
-
-func (t failoverTimers) recovery() Recovery {
-	return Recovery{Drained: t.failover(nemesis.Announced), Node: t.failover(nemesis.Silent), Region: t.failover(nemesis.Silent)}
 }

@@ -1,45 +1,13 @@
 package scenarios
 
 import (
-	"cmp"
 	"slices"
-	"time"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	runs "simulacrum/simtest/run"
 	"simulacrum/workloads/pgbench"
 )
-
-// waits returns the operations of a history as the periods in which clients waited for the database.
-func (x *run) waits(h *history.History) *history.History {
-	if w, ok := x.workload.(*pgbench.Workload); ok {
-		return w.WithoutSleeps(h)
-	}
-	if len(x.returns) == 0 {
-		return h
-	}
-	// A client that has vanished in a transaction asks for nothing until it comes back.
-	waits := &history.History{Ops: slices.Clone(h.Ops)}
-	for i := range waits.Ops {
-		op := &waits.Ops[i]
-		op.Call = max(op.Call, x.returns[op.ID])
-	}
-	return waits
-}
-
-// excuseHolds excuses each sleep of a user's script that alone exceeds the bound for a key. Shorter
-// ones stay, or a script that often sleeps would leave no period to judge.
-func (x *run) excuseHolds(e *checker.Excuses, bound time.Duration) {
-	w, ok := x.workload.(*pgbench.Workload)
-	if !ok {
-		return
-	}
-	for _, hold := range w.Holds(bound) {
-		e.Excuse(hold)
-		e.Why = cmp.Or(e.Why, "a script slept for longer than that")
-	}
-}
 
 // judgeTimeouts adds the timeouts of a user's scripts that no fault explains to their verdicts.
 func (x *run) judgeTimeouts(r *Result, all []checker.Verdict) {

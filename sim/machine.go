@@ -34,17 +34,18 @@ type Machine struct {
 	proc *Proc // the living incarnation, or nil
 
 	// The CPU. Events that come while it is busy or paused wait in line, in order.
-	busySince Time
-	busyUntil Time
-	fraction  int64 // picoseconds of work not yet in busyUntil
-	slowNum   int64 // work takes slowNum/slowDen times as long
-	slowDen   int64
-	pauses    int
-	line      []int32 // slots
-	lineHead  int
-	ready     EventID // the kindReady event, when line is not empty and not paused
-	busyTotal time.Duration
-	work      [maxClasses]int64 // units charged so far
+	busySince   Time
+	busyUntil   Time
+	fraction    int64 // picoseconds of work not yet in busyUntil
+	slowNum     int64 // work takes slowNum/slowDen times as long
+	slowDen     int64
+	pauses      int
+	line        []int32 // slots
+	lineHead    int
+	ready       EventID // the kindReady event, when line is not empty and not paused
+	busyTotal   time.Duration
+	longestBusy time.Duration     // since the last call of SetSpeed
+	work        [maxClasses]int64 // units charged so far
 
 	buggified   []*Buggification
 	intercepted []*Interception
@@ -102,7 +103,10 @@ func (m *Machine) Paused() bool { return m.pauses > 0 }
 
 // SetSpeed makes every unit of work take num/den times its price. Both must be
 // above zero.
-func (m *Machine) SetSpeed(num, den int64) { m.slowNum, m.slowDen = num, den }
+func (m *Machine) SetSpeed(num, den int64) { m.slowNum, m.slowDen, m.longestBusy = num, den, 0 }
+
+// LongestBusy returns the longest time without an idle moment since SetSpeed. No event has waited for longer.
+func (m *Machine) LongestBusy() time.Duration { return m.longestBusy }
 
 // mustWait reports whether an event of this machine cannot run now.
 func (m *Machine) mustWait() bool {
@@ -161,6 +165,7 @@ func (m *Machine) Busy(d time.Duration) {
 	}
 	m.busyUntil = m.busyUntil.Add(d)
 	m.busyTotal += d
+	m.longestBusy = max(m.longestBusy, m.busyUntil.Sub(m.busySince))
 }
 
 // charge makes the CPU busy for n units of a class of work, divided among its cores.

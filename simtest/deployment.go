@@ -40,9 +40,7 @@ func (s underTest) Prepare(sc *spec.Scenario, q run.Request) (*harness.Setup, er
 		Bounds:         func() nemesis.Bounds { return s.bounds(r.Scenario) },
 		LivenessChecks: livenessChecks(), RaceEvents: s.raceEvents(),
 	}
-	if spec.SectionOf[*section](r.Scenario).Checks.Failover > 0 { // otherwise the system's own checks may have these names
-		setup.LivenessChecks = append(setup.LivenessChecks, availability.Unserved, availability.Recovery)
-	}
+	setup.ClaimsTwins = spec.SectionOf[*section](r.Scenario).Checks.Twin
 	if err := s.prepare(setup); err != nil {
 		return nil, err
 	}
@@ -80,7 +78,7 @@ func (s *System) prepare(setup *harness.Setup) (err error) {
 
 // livenessChecks returns the names of the checks that are about progress.
 func livenessChecks() []string {
-	return []string{"liveness", "watch-delivery", "lease-expiry", catchUpCheck, operationsCheck}
+	return []string{availability.Liveness, availability.Unserved, availability.Recovery, "watch-delivery", "lease-expiry", catchUpCheck, operationsCheck}
 }
 
 // resolve makes the draws of a seed.

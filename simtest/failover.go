@@ -2,60 +2,62 @@ package simtest
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/checker/history"
 	"simulacrum/internal/verdict/availability"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/spec"
 )
 
-// checkAvailability judges the outages during and after the faults, with the members as one range. A
-// system without a failover bound promises nothing during faults, so those outages are only reported.
+// defaultFailover is the bound of a system that states none. It is long, since the system's timers are unknown.
+const defaultFailover = 15 * time.Second
+
+// checkAvailability judges the outages during and after the faults, with the members as one range.
 func (d *deployment) checkAvailability(o *harness.Outcome) []checker.Verdict {
-	liveness := d.checkLiveness(o)
-	own := spec.SectionOf[*section](o.Scenario)
-	if own == nil || own.Checks.Failover == 0 && len(o.Topology.Nodes) < 3 {
+	liveness, own := d.checkLiveness(o), spec.SectionOf[*section](o.Scenario)
+	if own == nil {
 		return []checker.Verdict{liveness}
 	}
-	model := d.availabilityModel(o, cmp.Or(time.Duration(own.Checks.Failover), o.Liveness))
-	report := model.Judge(model.ClientUnits(model.Ranges[0], d.clientHistory(o).Ops))
-	if own.Checks.Failover == 0 {
-		if len(report.Late) == 0 {
-			return []checker.Verdict{liveness}
-		}
-		late := report.Late[0]
-		late.Excuse = "a majority was healthy, but the system has no bound; set failover in [checks]"
-		return []checker.Verdict{{Check: availability.Recovery, Valid: checker.OK, Unjudged: true, Summary: late.String()}, liveness}
+	h := d.clientHistory(o)
+	h.Ops = slices.DeleteFunc(slices.Clone(h.Ops), func(op history.Op) bool { return !isRequest(&op) })
+	bound := cmp.Or(time.Duration(own.Checks.Failover), max(defaultFailover, o.Liveness))
+	report := d.availabilityModel(o, bound, checker.FirstAnswer(h, nil)).Judge(h)
+	if own.Checks.Failover == 0 && !own.Checks.Twin && len(report.Late)+len(report.Suspects) == 0 {
+		return []checker.Verdict{liveness} // only a bound that the system states is worth a line
 	}
 	report.CountJudged(d.run.Sim.Spaces())
-	recovery := report.Recovery()
-	unserved := checker.Verdict{Check: availability.Unserved, Valid: checker.OK, Unjudged: recovery.Unjudged, Summary: recovery.Summary}
-	if !recovery.Unjudged {
-		unserved.Summary = fmt.Sprintf("no outage of more than %s began after a failover", own.Checks.Failover)
+	o.Suspects = report.Suspects
+	verdicts := []checker.Verdict{report.Unserved(), report.Recovery(), report.AddLate(liveness)}
+	for i := range verdicts[:2] {
+		if v := &verdicts[i]; v.Valid == checker.Violation && own.Checks.Failover == 0 {
+			v.Details = slices.Insert(v.Details, 0, "If the system needs longer, or does not fail over, raise failover in [checks].")
+		}
 	}
-	return []checker.Verdict{report.AddLate(unserved), recovery, report.AddLate(liveness)}
+	return verdicts
 }
 
-// availabilityModel returns the model of a run in which each fault has the same bound.
-func (d *deployment) availabilityModel(o *harness.Outcome, bound time.Duration) *availability.Model {
+// isRequest reports whether an operation reads or writes. Others, such as watches, may wait for any time.
+func isRequest(op *history.Op) bool { return len(op.Actions) > 0 }
+
+// availabilityModel returns the model of a run in which each fault has the same bound. The system gave its
+// first answer at the time started.
+func (d *deployment) availabilityModel(o *harness.Outcome, bound time.Duration, started int64) *availability.Model {
 	m := d.system.model(o.Scenario)
 	m.End, m.Offsets = o.Healed, o.Offsets
+	rest := bound - bound/4
 	model := &availability.Model{
-		Topology: o.Topology, Health: nemesis.Happened(o.Faults).Health(m), Healed: o.Healed,
-		Limit: max(bound, o.Liveness), Resume: max(bound, o.Liveness), Brief: bound, Direct: true,
-		Recovered: time.Duration(d.recoveryStart()) + o.Liveness,
+		Timers:   availability.Timers{Request: bound / 4, Election: rest, Failover: rest, Restart: rest, LostClient: rest, Starvation: 2 * max(bound, o.Liveness)},
+		Topology: o.Topology, Faults: nemesis.Disruptions(o.Faults, m), Healed: o.Healed, End: time.Duration(d.clientsEnd), MayRefuse: true,
+		// checkLiveness judges the time after healing.
+		Excused: []availability.Period{{To: min(time.Duration(started), availability.Forever)}, {From: o.Healed, To: availability.Forever}},
 	}
-	disruptions := nemesis.Disruptions(o.Faults, m)
-	for _, each := range disruptions {
-		model.Faults = append(model.Faults, availability.Fault{Disruption: each, Failover: bound, Rejoin: bound, FirstUse: bound})
-	}
-	model.Ranges = []*availability.Range{{Name: "the system", Voters: possibleVoters(m.Groups, disruptions)}}
+	model.Voters = possibleVoters(m.Groups, model.Faults)
 	if d.operator != nil {
-		model.Busy = d.operator.backlog.busy()
+		model.Excused = append(model.Excused, d.operator.backlog.busy()...)
 	}
 	return model
 }
@@ -77,10 +79,9 @@ func possibleVoters(groups [][]string, disruptions []nemesis.Disruption) (all []
 			continue
 		}
 		if joins {
-			groups = append(slices.Clip(groups), slices.Concat(groups[len(groups)-1], d.Nodes))
-		}
-		if !joins || !d.Effective {
-			absent = slices.Concat(absent, d.Nodes)
+			groups = append(slices.Clip(groups), slices.Concat(groups[len(groups)-1], d.Endpoints))
+		} else {
+			absent = slices.Concat(absent, d.Endpoints)
 		}
 		add(d.From)
 	}

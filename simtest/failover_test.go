@@ -42,13 +42,14 @@ func TestFailoverOfOwnSystem(t *testing.T) {
 	}{
 		{"fails over", crash, 2 * second, func(node string, now time.Duration) bool { return !during(now) || node != "n1" && now > 6*second }, 0, "1 of 1 fault judged"},
 		{"one member stays down", crash, 2 * second, stuckMember, run.ExitLiveness, "through n3 were not served"},
-		{"the client is cut off", crash + "\nat T+5s partition halves c1|n3 for 10s", 2 * second, stuckMember, 0, "judged"},
+		{"a cut stops no message", crash + "\nat T+5s partition halves c1|n3 for 10s", 2 * second, stuckMember, run.ExitLiveness, "through n3 were not served"},
 		{"only the leader serves", crash, 2 * second, func(node string, now time.Duration) bool {
 			return node == "n1" && now < 5*second || node == "n2" && now > 6*second
 		}, 0, "judged"},
-		{"no new leader", crash, 2 * second, func(node string, now time.Duration) bool { return node == "n1" && !during(now) }, run.ExitLiveness, "writes to the system were not served"},
-		{"no majority", "at T+5s crash n1,n2 for 10s", 2 * second, down, 0, "the longest excused outage was"},
-		{"no bound", crash, 0, down, 0, "set failover in [checks]"},
+		{"no new leader", crash, 2 * second, func(node string, now time.Duration) bool { return node == "n1" && !during(now) }, run.ExitLiveness, "requests (write) were not served"},
+		{"no majority", "at T+5s crash n1,n2 for 10s", 2 * second, down, 0, "no fault outlasted its bound"},
+		{"within the default bound", crash, 0, down, 0, ""},
+		{"beyond the default bound", "at T+2s crash n1 for 19s", 0, func(_ string, now time.Duration) bool { return now < 2*second || now > 21*second }, run.ExitLiveness, "were not served"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := operated(t, Operator{}, c.plan)

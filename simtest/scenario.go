@@ -27,6 +27,8 @@ type section struct {
 		MinReadBack *spec.Percent `toml:"min-read-back,omitempty" effect:"limit"`
 		// Failover is System.Failover.
 		Failover spec.Duration `toml:"failover,omitzero" effect:"limit"`
+		// Twin is System.Twin.
+		Twin bool `toml:"twin,omitempty" effect:"verdict"`
 	} `toml:"checks"`
 	Faults struct {
 		Damage   []string      `toml:"damage,omitempty" effect:"draw"`  // see System.Damage
@@ -150,7 +152,7 @@ func (s *System) Scenario() *spec.Scenario {
 	}
 	own := spec.SectionOf[*section](sc)
 	own.System, own.system = s.Name, s
-	own.Faults.Damage, own.Checks.Failover = s.Damage, spec.Duration(s.Failover)
+	own.Faults.Damage, own.Checks.Failover, own.Checks.Twin = s.Damage, spec.Duration(s.Failover), s.Twin
 	sc.Name, sc.Doc = s.Name, s.Doc
 	sc.Checks.Liveness = spec.Duration(cmp.Or(s.Recovery, 5*time.Second))
 	sc.Clocks.MaxOffset = spec.Duration(cmp.Or(s.MaxOffset, 250*time.Millisecond))
@@ -196,7 +198,7 @@ func (s *System) SetScenario(sc *spec.Scenario) {
 	s.Duration, s.Recovery, s.MaxOffset = time.Duration(sc.Duration), time.Duration(sc.Checks.Liveness), time.Duration(sc.Clocks.MaxOffset)
 	s.Faults, s.Strength, s.MaxDown, s.Plan = sc.Faults.ParsedFamilies(), sc.Faults.Strength, sc.Faults.MaxDown, sc.Plan()
 	own := spec.SectionOf[*section](sc)
-	s.Damage, s.Failover = own.Faults.Damage, time.Duration(own.Checks.Failover)
+	s.Damage, s.Failover, s.Twin = own.Faults.Damage, time.Duration(own.Checks.Failover), own.Checks.Twin
 }
 
 func regionsOf(sc *spec.Scenario) []Region {

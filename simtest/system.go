@@ -73,9 +73,12 @@ type System struct {
 	// Recovery is how long after all faults have healed each key must be served again; 0: 5 s.
 	Recovery time.Duration
 	// Failover is how soon a healthy, connected majority of the nodes must serve while a fault lasts;
-	// 0: that is not judged. If four such bounds fit between the first and the last fault, some seeds
-	// draw faults that outlast it.
+	// 0: 15 s, or Recovery if that is more. If it is set, and four such bounds fit between the first and the
+	// last fault, some seeds draw faults that outlast it.
 	Failover time.Duration
+	// Twin claims that a slow or partly cut node does no more harm than a dead one. Without it, a twin run
+	// that shows the opposite only gives a warning.
+	Twin bool
 	// Faults are the families that a seed may draw; nil: all that any machine can have.
 	Faults []nemesis.Family
 	// Strength is how many faults there are and how hard, from 1 to 5; 0: 3.

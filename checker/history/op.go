@@ -203,9 +203,9 @@ type Op struct {
 	// Interactive marks a transaction that sends its requests one by one. Only driver.Transact sets it.
 	// Consistency checks ignore it, and history files do not store it.
 	Interactive bool
-	// Retried marks an interactive transaction whose Actions are not those of its first attempt.
-	// Consistency checks ignore it, and history files do not store it.
-	Retried bool
+	// Breaks are the times in its last attempt at which the client waited for nothing, in order. Consistency
+	// checks ignore them, and history files do not store them.
+	Breaks []Break
 	// Purpose separates the workload's requests from the simulator's own. Consistency checks ignore
 	// it, and history files do not store it.
 	Purpose Purpose
@@ -225,6 +225,12 @@ type Op struct {
 	// Text is how the client put it, such as the statements of a transaction; empty where the actions say it all.
 	Text string
 }
+
+// Break is the time from the answer to one statement of an operation until the client sent the next.
+type Break struct{ From, To int64 }
+
+// SchemaChange is the Kind of a statement that returns when its background job has ended.
+const SchemaChange = "schema change"
 
 // Purpose is the reason why an operation was sent. Objectives and metrics cover only ForWorkload.
 type Purpose uint8

@@ -39,7 +39,7 @@ func bootWatched(t *testing.T, knobs map[string]int64) (*cluster.Cluster, *invar
 // watched returns a cluster of three nodes that has served a few requests.
 func watched(t *testing.T) (*cluster.Cluster, *invariants.Watcher) {
 	c, w := bootWatched(t, map[string]int64{
-		"lease.epoch": 0, "consistency.interval": int64(5 * time.Second), // leases that end by themselves
+		"consistency.interval": int64(5 * time.Second),
 	})
 	s := c.Sim()
 	c.Clients()[0].Run(func(task env.Task, s *cluster.Session) {
@@ -169,14 +169,14 @@ func TestOtherJudgementIsFound(t *testing.T) {
 	wantProblem(t, w, "unlike another replica")
 }
 
-// A read past the end of its lease is found, and one at or after the start of the
+// A read beyond the support for its leaseholder is found, and one at or after the start of the
 // next lease.
 func TestReadsOutsideTheLeaseAreFound(t *testing.T) {
 	c, w := watched(t)
 	_, r := holder(t, c)
 	l := r.State().Lease
-	w.Served(r, r.Desc().Span(), l.Expiration.Add(time.Second), l.Sequence)
-	wantProblem(t, w, "past the end of")
+	w.Served(r, r.Desc().Span(), l.Start.Add(time.Minute), l.Sequence)
+	wantProblem(t, w, "may elect another leader")
 
 	c, w = watched(t)
 	_, r = holder(t, c)
@@ -297,15 +297,17 @@ func TestWritesOfTheFutureAreOfTheirLease(t *testing.T) {
 	}
 }
 
-// A lease that begins before its predecessor has run out is found, unless its
+// A lease that begins before its predecessor's minimum end is found, unless its
 // holder handed it over.
 func TestOverlappingLeasesAreFound(t *testing.T) {
 	for _, transfer := range []bool{false, true} {
 		c, w := watched(t)
 		_, r := holder(t, c)
 		l := r.State().Lease
-		start := hlc.Timestamp{Wall: l.Expiration.Wall - 1}
-		w.Applied(r, r.State().AppliedIndex+1, takeOver(r, l, start, transfer), replica.Applied)
+		first := takeOver(r, l, l.Start.Add(time.Minute), true)
+		w.Applied(r, r.State().AppliedIndex+1, first, replica.Applied)
+		l = first.Lease.Next
+		w.Applied(r, r.State().AppliedIndex+2, takeOver(r, l, l.Expiration.Prev(), transfer), replica.Applied)
 		if !transfer {
 			wantProblem(t, w, "starts before")
 		} else if v := w.Verdicts()[0]; v.Valid != checker.OK {

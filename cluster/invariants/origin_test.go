@@ -5,11 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/cluster"
 	"simulacrum/db/hlc"
 	"simulacrum/db/mvcc"
 	"simulacrum/sim/env"
-	"simulacrum/workloads/driver"
 )
 
 // Where one of three replicas begins to differ is found in the event in which it next applies
@@ -17,9 +15,10 @@ import (
 func TestOrigin(t *testing.T) {
 	hash := func(trace bool) uint64 {
 		c, w := watched(t)
-		c.Clients()[0].Run(func(task env.Task, s *cluster.Session) {
+		gateway := c.Nodes()[0].Server()
+		gateway.Env().Go("writer", func(task env.Task) {
 			for task.Sleep(100*time.Millisecond) == nil {
-				_, _ = s.Do(task, []driver.Op{{Kind: driver.Put, Key: []byte("k"), Value: []byte("7")}}, driver.Options{})
+				_, _ = gateway.DB().Put(task, clientKey("k"), []byte("7"))
 			}
 		})
 		if trace {

@@ -84,15 +84,9 @@ func (w *Watcher) Promised(r *replica.Replica, term uint64, vote kv.ReplicaID) {
 	}
 }
 
-// Elections returns the moments at which nodes became Raft leaders, in order of time.
-func (w *Watcher) Elections() []Acquisition { return w.elected }
-
 // LeaderChanged implements replica.Observer. It checks that a term has one leader, and records elections.
 func (w *Watcher) LeaderChanged(r *replica.Replica, term uint64, leader kv.ReplicaID) {
 	w.broken(r, w.promises.follow(identity{r.RangeID(), r.Self().ReplicaID}, term, leader, w.presentEvent()))
-	if leader == r.Self().ReplicaID && w.cluster != nil {
-		w.elected = append(w.elected, Acquisition{At: w.cluster.Sim().Now(), Node: r.Self().NodeID})
-	}
 }
 
 func (w *Watcher) broken(r cluster.Replica, problem string) {

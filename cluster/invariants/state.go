@@ -188,21 +188,6 @@ func (w *Watcher) checkOwner(r *replica.Replica, s keys.Span, ts hlc.Timestamp) 
 	}
 }
 
-// checkStasis checks that a leaseholder stops serving the maximum clock offset before its lease ends.
-// Two holders overlap only if clocks are near their bound and another replica acquires the lease at once.
-func (w *Watcher) checkStasis(r *replica.Replica, lease kv.Lease, end hlc.Timestamp) {
-	if w.cluster == nil {
-		return
-	}
-	s := w.cluster.ServerOf(r.Self().NodeID)
-	if s == nil {
-		return
-	}
-	if now := (hlc.Timestamp{Wall: s.Clock().PhysicalNow()}); end.Less(now.Add(s.Clock().MaxOffset())) {
-		w.problem("r%d: %s served a read at %s by its clock, within the maximum offset of the end of %s", r.RangeID(), r.Self(), now, lease)
-	}
-}
-
 // Acknowledged checks an operation that has just succeeded at its client. Some clock must
 // have reached its timestamp. Otherwise a transaction that begins afterwards, on a slow clock, would
 // not even be uncertain about what this one wrote or saw.

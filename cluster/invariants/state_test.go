@@ -62,7 +62,7 @@ func TestStateInvariants(t *testing.T) {
 			l.w.Closes(l.r, l.at(15_001))
 			l.w.KnowsClosed(l.follower(), l.at(15_000))
 		}, ""},
-		{"closed beyond the lease", func(l *logged) { l.close(l.at(30_000)) }, "past the end of"},
+		{"closed beyond the lease", func(l *logged) { l.close(l.at(30_000)) }, "may elect another leader"},
 		{"merge forgets closed", func(l *logged) {
 			l.split(nil)
 			l.close(l.at(15_000))
@@ -115,9 +115,9 @@ func TestStateInvariants(t *testing.T) {
 			lease := l.r.State().Lease
 			l.cluster.StepClock(l.cluster.NodeOf(l.r.Self().NodeID).Name(), 1800*time.Millisecond)
 			l.w.Served(l.r, k, l.at(1), lease.Sequence)
-		}, "within the maximum offset"},
+		}, "may elect another leader"},
 		{"acknowledged past", func(l *logged) { l.acknowledge(l.at(15_000)) }, ""},
-		{"acknowledged future", func(l *logged) { l.acknowledge(l.at(18_000)) }, "no clock has reached"},
+		{"acknowledged future", func(l *logged) { l.acknowledge(l.at(21_000)) }, "no clock has reached"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := newLogged(t)

@@ -15,6 +15,7 @@ import (
 	"simulacrum/db/sql/types"
 	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
+	"simulacrum/sim/network"
 )
 
 // teller is a Sink that writes what it is told as text.
@@ -54,7 +55,7 @@ func (p *teller) Parameter(string, string) {}
 
 // TestRegions runs the files of testdata/regions on nine nodes in three regions. sql runs a text at a gateway in us-east, or in the region that
 // at= names; near tells if a statement took as long as a message to another region
-// and back, or sent one; sleep lets time pass.
+// and back, or sent one; sleep lets time pass; cut-off-europe partitions that region.
 func TestRegions(t *testing.T) {
 	soak.Slow(t)
 	datadriven.Walk(t, "testdata/regions", func(t *testing.T, path string) {
@@ -68,6 +69,12 @@ func TestRegions(t *testing.T) {
 					t.Fatal(err)
 				}
 				w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error { return task.Sleep(pause) })
+				return ""
+			}
+			if d.Cmd == "cut-off-europe" {
+				europe, others := []string{"n7", "n8", "n9"}, []string{"n1", "n2", "n3", "n4", "n5", "n6"}
+				w.Cluster.Network().Cut(europe, others, network.Drop)
+				w.Cluster.Network().Cut(others, europe, network.Drop)
 				return ""
 			}
 			region := "us-east"

@@ -25,12 +25,14 @@
 package sqltest
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"simulacrum/cluster"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/db/server"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
@@ -84,6 +86,14 @@ func startCluster(tb testing.TB, cfg cluster.Config, knobs map[string]int64) *Wo
 	// The first request finds no lease, and a transaction that had begun before there is one must begin anew.
 	w.Do(func(t env.Task, _ env.Env, db *kv.DB) error {
 		_, err := db.Get(t, keys.TablePrefix(1))
+		// A node leases descriptors only after its first liveness heartbeat.
+		for joining := true; joining && err == nil; {
+			var members []server.Member
+			members, err = w.Cluster.Nodes()[0].Server().Members(t)
+			if joining = len(members) == 0 || slices.ContainsFunc(members, func(m server.Member) bool { return !m.Live }); joining {
+				err = t.Sleep(100 * time.Millisecond)
+			}
+		}
 		return err
 	})
 	return w

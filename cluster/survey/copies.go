@@ -25,9 +25,11 @@ type stand struct {
 	// each whether the copy lived.
 	on []string
 	up []bool
-	// full are those of the nodes whose disks have only their reserve left.
+	// full are those of the nodes whose disks have next to no space.
 	full []string
 }
+
+const lostDisk = "lost disk of node "
 
 // remember notes where the copies of a range are at this look.
 func (s *Survey) remember(d *kv.RangeDescriptor, at sim.Time) {
@@ -40,10 +42,10 @@ func (s *Survey) remember(d *kv.RangeDescriptor, at sim.Time) {
 		if n := s.c.NodeOf(rd.NodeID); n != nil {
 			name = n.Name()
 		} else {
-			name = fmt.Sprintf("lost disk of node %d", rd.NodeID)
+			name = fmt.Sprint(lostDisk, rd.NodeID)
 		}
 		now.on, now.up = append(now.on, name), append(now.up, s.replica(d, rd) != nil)
-		if s.isFull(d, rd) {
+		if s.isFull(rd) {
 			now.full = append(now.full, name)
 		}
 	}
@@ -57,7 +59,7 @@ func (s *Survey) remember(d *kv.RangeDescriptor, at sim.Time) {
 		last := &c.stands[n-1]
 		last.until = at
 		sameState := slices.Equal(last.up, now.up) && slices.Equal(last.full, now.full)
-		if slices.Equal(last.desc.Replicas, d.Replicas) && slices.Equal(last.on, now.on) && sameState {
+		if slices.Equal(last.desc.Replicas, d.Replicas) && last.desc.EndKey.Equal(d.EndKey) && slices.Equal(last.on, now.on) && sameState {
 			return
 		}
 	}

@@ -65,8 +65,6 @@ type Survey struct {
 	placed []placed
 	copies []copies
 
-	requests *Requests // nil unless they are recorded
-
 	answers map[string]string // whether copies could stand better, in this world; looked up only
 	world   string            // who lives
 }
@@ -114,9 +112,6 @@ func (s *Survey) Look() {
 	s.Tree, s.Moments = tree, append(s.Moments, m)
 	s.close(m.At)
 	s.keepTree()
-	if s.requests != nil {
-		s.requests.look()
-	}
 }
 
 // replica returns the running replica at a place in a descriptor, or nil.

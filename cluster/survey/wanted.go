@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"simulacrum/cluster"
+	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
 	"simulacrum/nemesis"
@@ -19,13 +20,9 @@ type spot struct {
 	voter bool
 }
 
-// misplaced says why a range is not as is wanted: too few copies or too many, half way, on
-// nodes that are down, have left or are to leave, or where constraints do not want them; closer
-// together than they need be; or the lease where another voter is preferred. Nor is it as is wanted
-// while an operator waits for what he has asked for: what the nodes know of his wishes, they
-// could say themselves. The rules are those of
-// the database, counted anew in the simplest way; that no single copy could stand better is
-// what it promises.
+// misplaced returns what is wrong with a range's placement, or "": the number or the roles of its replicas,
+// their nodes, their diversity, or its leaseholder. A request of an operator that no node has taken counts too.
+// The database only promises that no single replica could be placed better.
 func (s *Survey) misplaced(d *kv.RangeDescriptor, holder kv.NodeID) string {
 	var at []spot
 	voters := 0
@@ -55,11 +52,12 @@ func (s *Survey) misplaced(d *kv.RangeDescriptor, holder kv.NodeID) string {
 		return fmt.Sprintf("its keys from %s on have another placement, but it is not split there", k)
 	}
 	wish := s.c.EffectivePlacement().For(d.StartKey)
-	want := min(wish.NumVoters(), len(living))
-	if want < wish.NumVoters() && want > 3 && want%2 == 0 {
+	wanted := max(wish.NumVoters(), systemVoters(s.c.Placement(), d))
+	want := min(wanted, len(living))
+	if want < wanted && want > 3 && want%2 == 0 {
 		want-- // one more survives no more
 	}
-	if want == 2 && wish.NumVoters() > 2 && voters == 1 {
+	if want == 2 && wanted > 2 && voters == 1 {
 		want = 1 // a single voter waits for a third node
 	}
 	if others := min(wish.NumNonVoters(), len(living)-want); voters != want || len(at)-voters != others {
@@ -69,6 +67,23 @@ func (s *Survey) misplaced(d *kv.RangeDescriptor, holder kv.NodeID) string {
 		return fmt.Sprintf("%d voters and %d non-voters, not %d and %d", voters, len(at)-voters, want, others)
 	}
 	return cmp.Or(s.improvable(wish, at, living), unpreferred(wish, at, holder), s.c.Undone())
+}
+
+// systemVoters returns how many voters a range that all others depend on needs, to survive as many failures
+// as any configured part of the users' data. It returns 0 for other ranges, and for one that has a part of its
+// own. The database derives the same in Layout.Effective, which may be wrong.
+func systemVoters(configured *placement.Layout, d *kv.RangeDescriptor) (n int) {
+	firstUserKey := keys.TablePrefix(keys.FirstUserTable)
+	for _, p := range configured.Parts {
+		if !d.StartKey.Less(firstUserKey) || p.Span.ContainsKey(d.StartKey) {
+			return 0
+		}
+		if firstUserKey.Less(p.Span.EndKey) {
+			tolerated := (p.Config.NumVoters() - 1) / 2
+			n = max(n, 2*tolerated+1)
+		}
+	}
+	return n
 }
 
 // improvable says which one copy would stand better elsewhere, or in another's role. Of the

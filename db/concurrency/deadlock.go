@@ -60,10 +60,11 @@ func (w *lockWait) startDetector() {
 	self, timeout := req.Txn.TxnMeta, req.Txn.DeadlockTimeout
 	w.since = w.s.cfg.Clock.Now()
 	w.detector = w.s.cfg.Env.Go("deadlock detector", func(t env.Task) {
-		for pause := timeout; t.Sleep(pause) == nil; pause = max(timeout, minSearchInterval) {
+		for pause := timeout; t.Sleep(w.s.deadlockDelay(pause)) == nil; pause = max(timeout, minSearchInterval) {
 			search := cycleSearch{t: t, txns: w.s.cfg.Transactions, start: self.ID, visited: map[kv.TxnID]bool{}}
 			if cycle := search.from(self); cycle != nil && t.Err() == nil && victimOf(cycle) == self.ID {
 				w.deadlocked = true
+				w.s.noteDeadlock()
 				w.t.Wake()
 				return
 			}
@@ -143,4 +144,52 @@ func victimOf(cycle []kv.LockWaiter) kv.TxnID {
 	return slices.MinFunc(searching, func(a, b kv.LockWaiter) int {
 		return cmp.Or(due(a).Compare(due(b)), compareIDs(a.Waiter.ID, b.Waiter.ID))
 	}).Waiter.ID
+}
+
+// Delays before a search for deadlocks save work while those are rare. With a backlog, most transactions
+// may deadlock. The delays would then limit the throughput, and the backlog would never end. So a store
+// shortens them once it has seen commonDeadlocks, each within deadlockMemory of the last.
+const (
+	commonDeadlocks = 4
+	deadlockMemory  = 2 * time.Second
+	eagerFactor     = 32
+)
+
+// recentDeadlocks is the present series of a store's deadlocks.
+type recentDeadlocks struct {
+	count int
+	last  time.Duration // by Mono
+}
+
+func (s *Sequencer) noteDeadlock() {
+	d, now := &s.cfg.deadlocks, s.cfg.Env.Mono()
+	if now-d.last > deadlockMemory {
+		d.count = 0
+	}
+	d.count, d.last = d.count+1, now
+}
+
+// deadlockDelay returns the usual delay, or a part of it while deadlocks are common.
+func (s *Sequencer) deadlockDelay(usual time.Duration) time.Duration {
+	if s.deadlocksAreCommon() {
+		return usual / eagerFactor
+	}
+	return usual
+}
+
+// headStart returns how much earlier than its arrival a request counts in queues. While deadlocks are common,
+// a transaction that holds another lock goes first. Each one that begins before it ends would add a holder
+// that can deadlock. Its anchor is the first key that it has locked.
+func (s *Sequencer) headStart(req *Request) time.Duration {
+	const ahead = time.Minute
+	isAnchor := func(l LockSpan) bool { return l.Span.ContainsKey(req.Txn.Key) }
+	if !s.deadlocksAreCommon() || req.Txn == nil || !req.Txn.IsLocking() || slices.ContainsFunc(req.Locks, isAnchor) {
+		return 0
+	}
+	return ahead
+}
+
+func (s *Sequencer) deadlocksAreCommon() bool {
+	d := &s.cfg.deadlocks
+	return d.count >= commonDeadlocks && s.cfg.Env.Mono()-d.last <= deadlockMemory
 }

@@ -194,6 +194,10 @@ func (l *lock) blocker(finished finishedTxns, g *LockGuard, strength kv.LockStre
 	if first.Kind != WaitNone || strength == kv.LockNone {
 		return first
 	}
+	// The requests ahead wait for this transaction, which has the lock through another copy of the request.
+	if h := l.holder(own); h != nil && h.conflicting(kv.LockExclusive).Covers(strength) {
+		return Wait{}
+	}
 	for i := range l.queue[:ahead] {
 		p := &l.queue[i]
 		id := p.guard.req.txnID()

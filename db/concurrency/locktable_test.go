@@ -37,8 +37,8 @@ type lockModel struct {
 
 const modelReadTS = 10
 
-// waits says whether the request has to: a conflicting lock of another transaction is
-// held, or a conflicting request came before.
+// waits reports whether a request must wait: another transaction holds a conflicting lock, or a
+// conflicting request came before and the own transaction does not have the lock yet.
 func (m *lockModel) waits(r *modelRequest) bool {
 	for _, h := range m.holders {
 		if h.key != r.key || h.txn == r.txn {
@@ -53,6 +53,11 @@ func (m *lockModel) waits(r *modelRequest) bool {
 	}
 	if r.strength == kv.LockNone || r.passes {
 		return false
+	}
+	for _, h := range m.holders {
+		if h.key == r.key && h.txn == r.txn && (h.strength > kv.LockShared || r.strength == kv.LockShared) {
+			return false
+		}
 	}
 	before := true
 	for _, o := range m.requests {

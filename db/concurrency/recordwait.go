@@ -76,6 +76,7 @@ func (s *Sequencer) awaitPush(t env.Task, p *PushWait) (*kv.Txn, *kv.Error) {
 // breakDeadlock aborts the pushee. If that does not succeed the push begins anew.
 func (s *Sequencer) breakDeadlock(t env.Task, p *PushWait) (*kv.Txn, *kv.Error) {
 	s.cfg.Env.Probe(probeDeadlock)
+	s.noteDeadlock()
 	force := *p.req
 	force.Type, force.Force, force.Pusher = kv.PushAbort, true, p.pusher
 	pushee, err := s.cfg.Transactions.PushTxn(t, &force, kv.WaitError)

@@ -39,6 +39,8 @@ type Config struct {
 	Clock        *hlc.Clock
 	Tunables     *Tunables
 	Transactions Transactions
+
+	deadlocks recentDeadlocks
 }
 
 // Sequencer brings the requests of one range into an order in which none meets what
@@ -138,7 +140,7 @@ func (s *Sequencer) Sequence(t env.Task, tk *Ticket, req *Request) (*Ticket, *kv
 			s.cfg.Env.Probe(rules.LatchWait)
 		}
 		if tk.lock.seq == 0 {
-			tk.lock.arrival = s.cfg.Env.Mono() - req.Waited
+			tk.lock.arrival = s.cfg.Env.Mono() - req.Waited - s.headStart(req)
 		}
 		wait := s.locks.Scan(&tk.lock)
 		s.wake()

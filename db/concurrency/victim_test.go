@@ -39,3 +39,19 @@ func TestWriteWithSkipPolicyIsListedAsWaiter(t *testing.T) {
 		t.Errorf("the waiters are %v, want the second write\n%s", got, w.ranges[0].seq)
 	}
 }
+
+func TestDelayIsShortOnlyWhileDeadlocksAreCommon(t *testing.T) {
+	w := newWorld(1, nil)
+	defer w.s.Close()
+	seq := w.ranges[0].seq
+	isShortAfter := func(deadlocks int, apart time.Duration) bool {
+		for range deadlocks {
+			seq.noteDeadlock()
+			w.s.RunUntil(w.s.Now().Add(apart))
+		}
+		return seq.deadlockDelay(time.Second) < time.Second
+	}
+	if rare, common, over := isShortAfter(9, 3*time.Second), isShortAfter(4, time.Second), isShortAfter(1, 3*time.Second); rare || !common || over {
+		t.Errorf("the delay is short for rare deadlocks: %t, for common ones: %t, and afterwards: %t", rare, common, over)
+	}
+}

@@ -245,16 +245,15 @@ func ParseDescriptor(b []byte) (*RangeDescriptor, error) {
 	return d, nil
 }
 
-// Lease gives one replica the right to serve its range, from Start until Expiration or, if
-// it has an Epoch, for as long as the liveness of the holder's node keeps that epoch up. The
-// zero Lease is none.
+// Lease gives one replica the right to serve its range from Start on, while it is the supported Raft leader.
+// The zero Lease is none.
 type Lease struct {
 	Sequence   int64 // grows by one with each change of holder, and each new acquisition
 	Replica    ReplicaDescriptor
 	Start      hlc.Timestamp
-	Expiration hlc.Timestamp // empty for a lease of an epoch
+	Expiration hlc.Timestamp // before which no other replica may take the lease; it may be empty
 	ProposedTS hlc.Timestamp // the holder's clock when it asked
-	Epoch      int64         // of the holder's node; 0: the lease ends at its Expiration
+	Epoch      int64         // is set only in leases from older stores, and ignored
 }
 
 // IsEmpty reports that there is no lease.
@@ -265,10 +264,7 @@ func (l Lease) String() string {
 	if l.IsEmpty() {
 		return "no lease"
 	}
-	if l.Epoch > 0 {
-		return fmt.Sprintf("lease %d %s from %s in epoch %d, proposed %s", l.Sequence, l.Replica, l.Start, l.Epoch, l.ProposedTS)
-	}
-	return fmt.Sprintf("lease %d %s [%s, %s) proposed %s", l.Sequence, l.Replica, l.Start, l.Expiration, l.ProposedTS)
+	return fmt.Sprintf("lease %d %s from %s, proposed %s", l.Sequence, l.Replica, l.Start, l.ProposedTS)
 }
 
 // Size is the length of Encode's output.

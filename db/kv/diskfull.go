@@ -16,3 +16,6 @@ func DiskFullError(id RangeID) *Error {
 func (e *Error) DiskFull() bool {
 	return e.Kind == BadRequest && strings.HasPrefix(e.Message, diskFullPrefix)
 }
+
+// MentionsDiskFull reports whether the text of an error is from DiskFullError.
+func MentionsDiskFull(text string) bool { return strings.Contains(text, diskFullPrefix) }

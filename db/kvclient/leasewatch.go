@@ -15,7 +15,7 @@ const (
 	// slowAttempt is the age from which an attempt is checked. No lease expires faster.
 	slowAttempt = 2 * time.Second
 	// leaseCheckInterval is the time between two checks of a range with slow attempts.
-	leaseCheckInterval = time.Second
+	leaseCheckInterval = 500 * time.Millisecond
 )
 
 // leaseWatch ends attempts that wait at a replica which has lost the lease without noticing, for

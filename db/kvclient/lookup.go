@@ -123,13 +123,14 @@ func (r *Router) remember(d *kv.RangeDescriptor) {
 	}
 }
 
-// evict forgets e.
+// evict removes e from the cache, so that the next request looks its range up.
 func (r *Router) evict(e *entry) {
 	known := r.cache.evict(e)
 	if r.first == e {
 		r.first, known = nil, true
 	}
 	if known {
+		r.evicted.insert(e.desc)
 		r.remember(e.desc)
 	}
 }

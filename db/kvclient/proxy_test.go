@@ -21,12 +21,12 @@ type linkedCluster struct {
 	lastID      uint64
 }
 
-// newLinkedCluster starts four nodes. Those named in old do not know proxyKind, like earlier releases.
-func newLinkedCluster(t *testing.T, old string) *linkedCluster {
-	return newLinkedClusterOf(t, []kv.NodeID{1, 2, 3, 4}, old)
+// newLinkedCluster starts four nodes.
+func newLinkedCluster(t *testing.T) *linkedCluster {
+	return newLinkedClusterOf(t, []kv.NodeID{1, 2, 3, 4})
 }
 
-func newLinkedClusterOf(t *testing.T, nodes []kv.NodeID, old string) *linkedCluster {
+func newLinkedClusterOf(t *testing.T, nodes []kv.NodeID) *linkedCluster {
 	store := newFakeCluster(t, 1)
 	store.split(keys.Key("g"), 2)
 	c := &linkedCluster{cluster: &cluster{tb: t, s: store.s, store: store, procs: map[string]*process{}}}
@@ -47,9 +47,7 @@ func newLinkedClusterOf(t *testing.T, nodes []kv.NodeID, old string) *linkedClus
 		p.router = NewRouter(p, tr, Config{Self: id, WatchLeases: true, Nodes: func() []kv.NodeID { return nodes },
 			FirstRange: func() *kv.RangeDescriptor { return store.ranges[0].desc }})
 		ServeStore(p, p.node, local)
-		if !strings.Contains(old, name(id)) {
-			ServeProxy(p, p.node, local, tr)
-		}
+		ServeProxy(p, p.node, local, tr)
 		p.node.Listen()
 	}
 	return c
@@ -98,19 +96,17 @@ func (c *linkedCluster) mustIncrement(gateway string, within time.Duration) {
 }
 
 func TestProxy(t *testing.T) {
-	for _, test := range []struct{ name, gateway, cut, old string }{
-		{"two-way", "n4", "n4>n1 n1>n4", ""},
-		{"outbound", "n4", "n4>n1", ""},
-		{"inbound", "n4", "n1>n4", ""},
-		{"gateway has a replica", "n2", "n2>n1", ""},
-		{"one follower is cut off too", "n4", "n4>n1 n2>n1", ""},
-		{"two hops", "n4", "n4>n1 n4>n2 n3>n1", ""},
-		{"only n2 is upgraded", "n4", "n4>n1", "n1 n3"},
-		{"only n3 is upgraded", "n4", "n4>n1", "n1 n2"},
+	for _, test := range []struct{ name, gateway, cut string }{
+		{"two-way", "n4", "n4>n1 n1>n4"},
+		{"outbound", "n4", "n4>n1"},
+		{"inbound", "n4", "n1>n4"},
+		{"gateway has a replica", "n2", "n2>n1"},
+		{"one follower is cut off too", "n4", "n4>n1 n2>n1"},
+		{"two hops", "n4", "n4>n1 n4>n2 n3>n1"},
 	} {
 		for _, mode := range []network.Mode{network.Drop, network.Hold} {
 			t.Run(fmt.Sprint(test.name, "/", mode), func(t *testing.T) {
-				c := newLinkedCluster(t, test.old)
+				c := newLinkedCluster(t)
 				cuts := c.cut(test.cut, mode)
 				c.mustIncrement(test.gateway, 2*time.Second) // includes the range lookup
 				for range 20 {
@@ -135,7 +131,7 @@ func TestProxy(t *testing.T) {
 
 // A liveness heartbeat is retried before its connection times out, and must not use it again.
 func TestLatePingStartsProxying(t *testing.T) {
-	c := newLinkedCluster(t, "")
+	c := newLinkedCluster(t)
 	c.mustIncrement("n4", time.Second)
 	c.cut("n4>n1", network.Drop)
 	c.run(1600 * time.Millisecond)
@@ -155,7 +151,7 @@ func TestProxyAroundSlowLink(t *testing.T) {
 		{"n2", []string{"n1"}, true, 20 * time.Millisecond},
 		{"n2", []string{"n1", "n3"}, false, 3 * delay},
 	} {
-		c := newLinkedCluster(t, "")
+		c := newLinkedCluster(t)
 		c.mustIncrement(test.gateway, time.Second)
 		for _, peer := range []string{"n1", "n3"} {
 			c.procs[test.gateway].node.Connect(peer)
@@ -171,23 +167,8 @@ func TestProxyAroundSlowLink(t *testing.T) {
 	}
 }
 
-func TestOldLeaseholderServesWhileFollowerIsCutOff(t *testing.T) {
-	c := newLinkedCluster(t, "n1 n2 n3")
-	c.setHolder("k", 2)
-	c.mustIncrement("n4", time.Second)
-	c.cut("n4>n1", network.Drop)
-	c.run(2 * time.Second)
-	for _, want := range []int64{2, 1} { // the rejection is remembered
-		before := c.procs["n4"].node.Stats().Calls
-		c.mustIncrement("n4", 20*time.Millisecond)
-		if calls := c.procs["n4"].node.Stats().Calls - before; calls != want {
-			t.Errorf("got %d calls, want %d", calls, want)
-		}
-	}
-}
-
 func TestProxyKeepsAmbiguity(t *testing.T) {
-	c := newLinkedCluster(t, "")
+	c := newLinkedCluster(t)
 	c.cut("n4>n1", network.Drop)
 	c.mustIncrement("n4", time.Second)
 	c.beforeServe = func(_ env.Task, at kv.NodeID, _ *kv.BatchRequest) {
@@ -202,7 +183,7 @@ func TestProxyKeepsAmbiguity(t *testing.T) {
 }
 
 func TestProxiesDoNotLoop(t *testing.T) {
-	c := newLinkedCluster(t, "")
+	c := newLinkedCluster(t)
 	c.cut("n4>n1 n4>n2", network.Drop)
 	c.mustIncrement("n4", 2*time.Second)
 	c.setHolder("k", 0)
@@ -224,7 +205,7 @@ func TestProxiesDoNotLoop(t *testing.T) {
 func TestRouterLeavesSilentReplica(t *testing.T) {
 	// start makes n1 hold its requests for 8 s, while it answers pings.
 	start := func(t *testing.T, gateway string, holder kv.NodeID) *linkedCluster {
-		c := newLinkedCluster(t, "")
+		c := newLinkedCluster(t)
 		c.mustIncrement(gateway, time.Second)
 		c.setHolder("k", holder)
 		c.beforeServe = func(t env.Task, at kv.NodeID, _ *kv.BatchRequest) {
@@ -259,7 +240,7 @@ func TestRouterLeavesSilentReplica(t *testing.T) {
 // The gateway's own store refuses at once, and calls to its silent peers fail at once. Another batch
 // may evict the range's descriptor meanwhile, which the refusal then puts back.
 func TestRouterPausesIfDescriptorIsUnchanged(t *testing.T) {
-	c := newLinkedCluster(t, "")
+	c := newLinkedCluster(t)
 	c.mustIncrement("n1", time.Second)
 	c.setHolder("k", 0)
 	c.cut("n1>n2 n1>n3", network.Drop)

@@ -14,7 +14,7 @@ import (
 // newBridgedCluster returns a cluster in which n7 is the only path between a gateway's side and the
 // other voters. The gateway has no way to tell n7 from n4, n5 and n6.
 func newBridgedCluster(t *testing.T, gateway string, side ...string) *linkedCluster {
-	c := newLinkedClusterOf(t, []kv.NodeID{1, 2, 3, 4, 5, 6, 7}, "")
+	c := newLinkedClusterOf(t, []kv.NodeID{1, 2, 3, 4, 5, 6, 7})
 	for n := 1; n <= 7; n++ {
 		c.procs[gateway].node.Connect(fmt.Sprint("n", n))
 	}

@@ -40,6 +40,7 @@ func (c *coordinator) restarted(newID bool) {
 }
 
 // Restart implements kv.TxnSender. The attempt begins at the present, or above its conflict if that is later.
+// That of a starving transaction may begin in the future.
 func (c *coordinator) Restart(t env.Task) *kv.Error {
 	if err := c.lock(t); err != nil {
 		return err
@@ -52,7 +53,7 @@ func (c *coordinator) Restart(t env.Task) *kv.Error {
 	// The conflict may be seconds old. An attempt that began just above the closed timestamp would be
 	// pushed again as soon as that moves. A weak transaction takes a new snapshot by itself.
 	if !c.txn.Isolation.Weak() {
-		c.txn.Refreshed(c.s.clock.Now())
+		c.txn.Refreshed(c.s.clock.Now().Add(c.lead()))
 	}
 	if c.attempts != nil {
 		c.attempts.Began(c.s.clock.PhysicalNow())

@@ -2,10 +2,12 @@ package kvclient_test
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
 	"simulacrum/cluster/sqltest"
+	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/sim/env"
 )
@@ -109,4 +111,36 @@ func TestRefreshPushesWritersThatItOutranks(t *testing.T) {
 			return writer.Commit(task)
 		})
 	}
+}
+
+// No lock keeps new rows out of the span that the transaction reads, and readers push its write of another new row.
+func TestStarvingTransactionWinsAgainstInserts(t *testing.T) {
+	sqltest.New(t, 1).Do(func(task env.Task, e env.Env, db *kv.DB) error {
+		all := func() kv.Request { return &kv.ScanRequest{Key: leafKey("a"), EndKey: leafKey("c")} }
+		attempts := 0
+		written := func() keys.Key { return leafKey(fmt.Sprint("d", attempts)) }
+		e.Go("reader", func(task env.Task) {
+			for task.Sleep(20*time.Millisecond) == nil {
+				key := written()
+				e.Go("read", func(task env.Task) { _, _ = db.Get(task, key) })
+			}
+		})
+		e.Go("inserter", func(task env.Task) {
+			for n := 0; task.Sleep(20*time.Millisecond) == nil; n++ {
+				_, _ = db.Put(task, leafKey(fmt.Sprint("a", n)), []byte("x")) // a failure only makes the test easier
+			}
+		})
+		return db.Txn(task, func(tx *kv.TxnHandle) error {
+			if attempts++; attempts > 10 {
+				return errors.New("the transaction starves")
+			}
+			if _, err := tx.Batch(task, kv.Header{}, all()); err != nil {
+				return err
+			}
+			if err := task.Sleep(100 * time.Millisecond); err != nil {
+				return err
+			}
+			return tx.Put(task, written(), []byte("x"))
+		})
+	})
 }

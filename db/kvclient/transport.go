@@ -81,14 +81,12 @@ type rpcTransport struct {
 	self  kv.NodeID
 	local kv.Sender
 	name  func(kv.NodeID) string
-	// oldBuildUntil has, by endpoint, the time until which a node gets no calls of proxyKind.
-	oldBuildUntil map[string]time.Duration
 }
 
 // NewTransport returns a Transport for the node self. name gives the endpoint of a
 // node, "" if it is not known. local is the own store.
 func NewTransport(p env.Process, n *rpc.Node, self kv.NodeID, local kv.Sender, name func(kv.NodeID) string) Transport {
-	return &rpcTransport{p: p, node: n, self: self, local: local, name: name, oldBuildUntil: map[string]time.Duration{}}
+	return &rpcTransport{p: p, node: n, self: self, local: local, name: name}
 }
 
 // Send implements Transport. The local store is no proxy, since it has the same links as the router.

@@ -31,11 +31,6 @@ type Config struct {
 	// Decommissioned is called, at most once, when the node finds that it does not
 	// belong to the cluster any more.
 	Decommissioned func()
-	// ClockBound returns a timestamp above all that the node has served. If it is nil, a contested
-	// epoch lasts until it expires.
-	ClockBound func() hlc.Timestamp
-	// Deaf reports whether the node receives no messages. It may be nil.
-	Deaf func() bool
 }
 
 // Liveness is one incarnation's view of who is alive, and its own place in it.
@@ -55,7 +50,6 @@ type Liveness struct {
 	// informed: all records were read by this incarnation. Gossip alone keeps of a node that was
 	// up for hours, and then fell silent, the heartbeat with which it began.
 	informed bool
-	onLive   []func(kv.NodeID)
 
 	// held is what the last heartbeat of this incarnation confirmed; empty before the
 	// first, and once a record with a higher epoch is seen.
@@ -66,10 +60,8 @@ type Liveness struct {
 	loop       env.Task
 	reader     env.Task // of all records, until they were read; else nil
 
-	resigned resignation
-	// unconfirmed is set from the first attempt at a heartbeat until one succeeds.
-	unconfirmed      bool
-	unconfirmedSince time.Duration // Mono
+	// took is how long the last heartbeat took, or the time after which it was given up.
+	took time.Duration
 }
 
 type holding struct {
@@ -94,10 +86,6 @@ func New(cfg Config) *Liveness {
 
 // Expiry returns how long a heartbeat is valid.
 func (l *Liveness) Expiry() time.Duration { return l.expiry }
-
-// OnLive has f called when a node's record is seen to be live that was not, or was not
-// known. f must not wait.
-func (l *Liveness) OnLive(f func(kv.NodeID)) { l.onLive = append(l.onLive, f) }
 
 // hear takes in what gossip tells.
 func (l *Liveness) hear(x gossip.Info) {
@@ -136,14 +124,12 @@ func (l *Liveness) run(t env.Task) {
 		began := l.e.Mono()
 		t.SetDeadline(began + l.patience())
 		err := l.Heartbeat(t)
+		l.took = min(l.e.Mono()-began, l.expiry)
 		if err == nil && !l.informed && l.reader == nil { // they can be reached
 			l.reader = l.e.Go("liveness: records", l.inform)
 		}
 		t.SetDeadline(0)
 		pause := l.every*9/10 + time.Duration(l.rand.Int64N(int64(l.every/10)+1))
-		if own := l.Record(l.self); own.Contested { // the next epoch begins when this one has expired
-			pause = min(pause, max(time.Duration(own.Expiration.Wall-l.clock.Present().Wall), 0)+time.Millisecond)
-		}
 		switch {
 		case err == ErrDecommissioned:
 			if l.cfg.Decommissioned != nil {
@@ -173,10 +159,10 @@ func (l *Liveness) inform(t env.Task) {
 	l.reader = nil
 }
 
-// patience is how long a heartbeat of the loop may take: short enough that the next one
-// can still keep the node live, and long enough for a write across the world.
+// patience returns how long a heartbeat of the loop may take. On quick links, the next one can still keep the
+// node live. On slow ones, each attempt gets twice the time of the last.
 func (l *Liveness) patience() time.Duration {
-	return max((l.expiry-l.every)/2, time.Second)
+	return max((l.expiry-l.every)/2, time.Second, 2*l.took)
 }
 
 // String prints what is known of all nodes for people.

@@ -104,31 +104,6 @@ func TestStillLiveIsShared(t *testing.T) {
 	}
 }
 
-// A node is called live again once for each time that it comes back, and only then.
-func TestOnLive(t *testing.T) {
-	w := newToy(t, 1, 2, nil)
-	w.told = func(*toyNode) bool { return true }
-	a, b := w.nodes[0], w.nodes[1]
-	a.start()
-	b.start()
-	calls := 0
-	b.l.OnLive(func(n kv.NodeID) {
-		if n != 1 || !b.l.IsLive(1, b.l.clock.Present()) {
-			t.Errorf("n%d is called live", n)
-		}
-		calls++
-	})
-	for i, step := range []struct{ wait, calls int }{{0, 1}, {2, 1}, {3, 1}, {9, 2}, {2, 2}, {7, 3}} {
-		w.run(time.Duration(step.wait) * time.Second)
-		if err := a.do(a.l.Heartbeat); err != nil {
-			t.Fatal(err)
-		}
-		if calls != step.calls {
-			t.Fatalf("step %d: %d calls", i, calls)
-		}
-	}
-}
-
 // What an epoch is worth, to its holder and to others.
 func TestEpochStatus(t *testing.T) {
 	w := newToy(t, 1, 2, nil)

@@ -48,9 +48,8 @@ type Record struct {
 	Expiration hlc.Timestamp
 	Draining   bool
 	Membership Membership
-	// Contested: some range that the node has the lease of has a leader that does not hear it.
-	// Then the epoch ends with this expiration, and the next heartbeat begins another.
-	Contested bool
+	// obsolete is a flag that older builds have stored. A conditional put must repeat it.
+	obsolete bool
 }
 
 // Seen is a record as it stood in the database at a version. Newer versions have higher
@@ -82,9 +81,6 @@ func (r *Record) String() string {
 	if r.Membership != Active {
 		s += ", " + r.Membership.String()
 	}
-	if r.Contested {
-		s += ", contested"
-	}
 	return s
 }
 
@@ -92,7 +88,7 @@ func (r *Record) String() string {
 func (r *Record) Encode(b []byte) []byte {
 	b = codec.AppendVarint(codec.AppendVarint(b, int64(r.NodeID)), r.Revision)
 	b = r.Expiration.Encode(codec.AppendVarint(b, r.Epoch))
-	return codec.AppendBool(append(codec.AppendBool(b, r.Draining), byte(r.Membership)), r.Contested)
+	return codec.AppendBool(append(codec.AppendBool(b, r.Draining), byte(r.Membership)), r.obsolete)
 }
 
 // DecodeRecord reads what Encode wrote.
@@ -104,7 +100,7 @@ func DecodeRecord(b []byte) (Record, error) {
 
 func decodeRecord(d *codec.Reader) Record {
 	r := Record{NodeID: kv.NodeID(d.Int32()), Revision: d.Varint(), Epoch: d.Varint(), Expiration: hlc.Decode(d),
-		Draining: d.Bool(), Membership: Membership(d.Byte()), Contested: d.Bool()}
+		Draining: d.Bool(), Membership: Membership(d.Byte()), obsolete: d.Bool()}
 	if r.NodeID < 1 || r.Revision < 1 || r.Epoch < 0 || r.Membership >= numMemberships {
 		bad := r // else every record would be allocated
 		d.Failf("liveness: no sound record: %s", &bad)

@@ -80,11 +80,10 @@ func (l *Liveness) Epoch(n kv.NodeID, epoch int64, now hlc.Timestamp) (EpochStat
 	return EpochHeld, seen
 }
 
-// HoldsEpoch reports whether this node may serve under leases of the epoch at time now by its own
-// clock. Its last heartbeat must have confirmed the epoch for more than the maximum clock offset,
-// and it must not have resigned.
+// HoldsEpoch reports whether this node may use the epoch at time now by its own
+// clock. Its last heartbeat must have confirmed the epoch for more than the maximum clock offset.
 func (l *Liveness) HoldsEpoch(epoch int64, now hlc.Timestamp) bool {
-	return epoch > l.resigned.epoch && epoch == l.held.epoch && now.Less(l.held.expiration.Add(-l.clock.MaxOffset()))
+	return epoch == l.held.epoch && now.Less(l.held.expiration.Add(-l.clock.MaxOffset()))
 }
 
 // Self is the epoch that this incarnation of the node holds, and when that expires. The
@@ -140,7 +139,7 @@ func (l *Liveness) find(n kv.NodeID) (i int, found bool) {
 }
 
 // learn caches a record that some node has read from the database, unless a newer one is cached.
-// The node stops using its epoch if the record has ended or contested it.
+// The node stops using its epoch if the record has ended it.
 func (l *Liveness) learn(s Seen) {
 	i, found := l.find(s.NodeID)
 	if !found {
@@ -167,14 +166,6 @@ func (l *Liveness) learn(s Seen) {
 	if s.NodeID == l.self && s.Epoch > l.held.epoch && l.held.epoch > 0 {
 		l.e.Probe(ProbeEpochLost)
 		l.held = holding{}
-	}
-	if s.NodeID == l.self && s.Contested {
-		l.Resign()
-	}
-	if isLive && !wasLive {
-		for _, f := range l.onLive {
-			f(s.NodeID)
-		}
 	}
 }
 

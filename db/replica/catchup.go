@@ -19,14 +19,14 @@ import (
 // when that arrives. For who is down the log waits up to a bound. For who
 // is being brought forward there is none, or a busy range would send one snapshot after the other.
 func (r *Replica) logServes(d kv.ReplicaDescriptor, p *tracker.Progress) bool {
-	if t := r.cfg.Tunables; r.log.bytes >= t.LogBytes*t.LogKeepFactor && !p.RecentActive && !r.cfg.Host.Live(d.NodeID) {
+	if t := r.cfg.Tunables; r.log.bytes >= t.LogBytes*t.LogKeepFactor && !r.isSupportedBy(d) {
 		return false
 	}
 	if d.Type == kv.Learner {
 		return true
 	}
 	has := p.Next - 1
-	if !p.RecentActive && p.Match > 0 {
+	if !r.isSupportedBy(d) && p.Match > 0 {
 		has = p.Match
 	}
 	if has < r.log.truncated.index {

@@ -4,8 +4,11 @@ import (
 	"testing"
 	"time"
 
+	"go.etcd.io/raft/v3"
+
 	"simulacrum/db/concurrency"
 	"simulacrum/db/hlc"
+	"simulacrum/db/internal/support"
 	"simulacrum/db/kv"
 	"simulacrum/sim/env"
 )
@@ -29,14 +32,16 @@ func (d *desk) SendMessage(m Message) { d.said = append(d.said, &m) }
 
 func wall(ns int64) hlc.Timestamp { return hlc.Timestamp{Wall: ns} }
 
-// holding is a replica with a lease until 2000. It is 1000, and what is 100 old may be closed.
+// holding returns a leaseholder that is supported until 2000. It is 1000, and what is 100 old may be closed.
 func holding() (*Replica, *desk) {
 	d := &desk{now: 1000}
 	r := &Replica{rangeID: 7, cfg: &Config{Env: d, Host: d, Clock: hlc.NewClock(d, 50), Tunables: &Tunables{ClosedLag: 100}}}
 	r.cfg.Requests.Tunables = &concurrency.Tunables{}
 	r.state.Desc = descOf("1 2 3", 5)
 	r.self = r.state.Desc.Replicas[0]
-	r.state.Lease = kv.Lease{Sequence: 3, Replica: r.self, Expiration: wall(2000)}
+	r.state.Lease = kv.Lease{Sequence: 3, Replica: r.self}
+	r.role, r.cfg.Support = raft.StateLeader, &support.Tracker{}
+	r.supporters = supporters{until: wall(2000), desc: r.state.Desc}
 	r.state.LeaseAppliedIndex = 20
 	r.reads = concurrency.NewTimestampCache(concurrency.CacheLimits{}, hlc.Timestamp{})
 	return r, d
@@ -69,6 +74,7 @@ func TestClosedOver(t *testing.T) {
 	}{{wall(899), true}, {wall(900), true}, {wall(901), false}, {hlc.Timestamp{}, false}} {
 		r, _ := holding()
 		r.close()
+		r.role = raft.StateFollower // so that nothing reaches Raft
 		p := &proposal{id: 1, sequence: 3, index: 20, writes: c.writes, data: make([]byte, commandHeader)}
 		r.proposals.pending = []*proposal{p}
 		r.decided(&Command{ID: 1, MaxLeaseIndex: 20}, RejectLeaseIndex)

@@ -6,10 +6,9 @@ import (
 	"simulacrum/db/hlc"
 )
 
-// A range that closes future timestamps stops at the stasis period of its lease, although the lease
+// A range that closes future timestamps stops at the end of its support, although the lease
 // is still valid. The next leaseholder may not have heard the promise, and could write below it.
 func TestClosingAheadStopsAtLeaseEnd(t *testing.T) {
-	// The lease expires at 2000 and the maximum offset is 50, so the stasis period begins at 1950.
 	// The range tries to close 150 ahead of the clock.
 	r, d := holding()
 	r.cfg.Tunables.ClosedLead = 100
@@ -21,9 +20,9 @@ func TestClosingAheadStopsAtLeaseEnd(t *testing.T) {
 	}{
 		{1799, wall(2000), wall(1949)},
 		{1900, wall(2000), wall(1949)}, // 2050 is after the expiration
-		{1900, wall(3000), wall(2050)}, // the lease was extended
+		{1900, wall(3000), wall(2050)}, // the support was extended
 	} {
-		d.now, r.state.Lease.Expiration = step.now, step.expiration
+		d.now, r.supporters.until = step.now, step.expiration
 		if !r.HoldsLease() {
 			t.Fatalf("at %d: the lease until %s is not valid", step.now, step.expiration)
 		}

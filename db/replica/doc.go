@@ -24,7 +24,8 @@
 //     applies is a function of the log alone (apply.go).
 //   - Writes, and reads of what is not closed, are served by the holder of a lease,
 //     and no two holders' leases overlap while clocks stay within the maximum offset
-//     (lease.go). What is closed any replica may answer (closed.go, follower.go).
+//     (lease.go, leadersupport.go). The holder is the Raft leader. Any replica may
+//     serve reads below the closed timestamp (closed.go, follower.go).
 //   - Whoever cannot know the outcome of a write is told so: ambiguous.
 //
 // Fault model: the process may die between any two callbacks and, with it,

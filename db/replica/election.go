@@ -2,120 +2,141 @@ package replica
 
 import (
 	"math/bits"
+	"slices"
 	"time"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
-
-	"simulacrum/db/kv"
 )
 
-// rearm puts off the next campaign by the whole election time-out. It is called
-// at each sign of a living leader, when a real vote was granted, and, with draw,
-// when role or term changed and after each campaign: the library refuses some
-// silently, and two replicas that tied must not tie again.
+// rearm postpones the next campaign by the election time-out. With draw it chooses a new time-out, since
+// two replicas that tied must not tie again. An election takes two round trips with syncs, so slow ones add to it.
 func (r *Replica) rearm(draw bool) {
 	e := &r.election
-	e.elapsed = 0
+	e.elapsed, e.due = 0, false
 	if e.timer != 0 {
 		r.cfg.Env.Stop(e.timer)
 		e.timer = 0
 	}
 	if draw {
-		n := r.cfg.Tunables.ElectionTicks
+		n := r.cfg.Tunables.ElectionTicks + int(2*r.quorumRoundTrip()/r.cfg.Tunables.Tick)
 		e.target = n + 1 + e.rand.IntN(n)
 	}
 }
 
-// tickElection counts one tick without a leader. At the election time-out a voter campaigns, and
-// any other replica wakes the voters, with back-off. The time-out exceeds ElectionTicks, since peers
-// refuse their votes until then. A random part of a tick separates the campaigns of replicas that
-// tick together. If the leader's node is unreachable too, the shortest time-out applies. A former leader
-// may wait longer: see deferCampaign.
+// quorumRoundTrip returns the round trip within which half of the other replicas answer.
+func (r *Replica) quorumRoundTrip() time.Duration {
+	var room [7]time.Duration
+	trips := room[:0]
+	for _, d := range r.state.Desc.Replicas {
+		trips = append(trips, r.cfg.Support.RoundTrip(d.StoreID))
+	}
+	slices.Sort(trips)
+	return trips[len(trips)/2]
+}
+
+// tickElection counts one tick without a leader. At the election time-out a free voter campaigns. Any other
+// replica wakes the range, with back-off, since its leader may sleep. A random part of a tick separates the
+// campaigns of replicas that tick together.
 func (r *Replica) tickElection() {
 	e := &r.election
 	e.elapsed++
-	if e.elapsed > r.cfg.Tunables.ElectionTicks && mayHoldLease(r.self) && r.leaderIsDown() {
-		e.target = min(e.target, e.elapsed)
-	}
-	if e.elapsed < e.target+e.deferred || e.timer != 0 {
-		return
-	}
-	if !mayHoldLease(r.self) {
+	switch {
+	case e.due && !r.isBound():
+		r.campaign()
+	case e.elapsed < e.target || e.timer != 0:
+	case !mayHoldLease(r.self) || r.isBound():
 		// The count continues, because Silent needs it.
 		if e.elapsed%e.target == 0 && isWakeDue(e.elapsed/e.target) {
 			r.wakeVoters()
 		}
-		return
+		if !mayHoldLease(r.self) {
+			r.campaign()
+		}
+	default:
+		r.campaignAfter(time.Duration(e.rand.Int64N(int64(r.cfg.Tunables.Tick))))
 	}
-	d := time.Duration(e.rand.Int64N(int64(r.cfg.Tunables.Tick)))
+}
+
+func (r *Replica) campaignAfter(d time.Duration) {
+	e := &r.election
+	r.cfg.Env.Stop(e.timer)
 	e.timer = r.cfg.Env.After(d, "election", func() {
 		e.timer = 0
 		r.campaign()
 	})
 }
 
-// leaderIsDown reports whether r knows a leader, and cannot reach its node.
-func (r *Replica) leaderIsDown() bool {
-	d, ok := r.peer(r.leader)
-	return ok && !r.cfg.Host.Live(d.NodeID)
+// campaignSoon campaigns as soon as r may, since it knows that the range has lost its leader. A slow store
+// lets the others go first.
+func (r *Replica) campaignSoon() {
+	if r.cfg.Support.Slow(r.cfg.StoreID) {
+		r.rearm(true)
+		return
+	}
+	r.campaign()
 }
 
-// maxWakeInterval is the most election time-outs between two attempts of a non-voter to wake its
-// range. It bounds how long the non-voter stays behind after messages were lost without a reconnect.
+// campaignIfNew campaigns for a request if r has neither followed nor voted since its start, so that a cluster
+// that starts does not wait for an election time-out. The right side of a split leaves that to its leaseholder.
+func (r *Replica) campaignIfNew() {
+	isNew := r.role == raft.StateFollower && r.leader == 0 && r.bound.term == 0 && !r.election.withdrawn
+	if isNew && !r.cfg.Support.Slow(r.cfg.StoreID) && r.state.Lease.Expiration.Less(r.cfg.Clock.Present()) {
+		r.campaign()
+	}
+}
+
+// maxWakeInterval is the most election time-outs between two attempts of a replica to wake its
+// range. It bounds how long the replica stays behind after messages were lost without a reconnect.
 const maxWakeInterval = 16
 
-// isWakeDue reports whether a non-voter wakes its range after so many election time-outs without a
+// isWakeDue reports whether a replica wakes its range after so many election time-outs without a
 // leader. The intervals double, so that a replica that is cut off does not keep an idle range awake.
 func isWakeDue(timeouts int) bool {
 	return bits.OnesCount(uint(timeouts)) == 1 || timeouts%maxWakeInterval == 0
 }
 
-// campaign starts a pre-vote, unless r is the leader or is unable to lead.
+// campaign starts a pre-vote. If r must still abstain, or no quorum supports its store, the campaign is due
+// as soon as that changes. A replica without a vote only frees its former followers.
 func (r *Replica) campaign() {
+	e := &r.election
 	if r.role == raft.StateLeader || r.quiesced || r.gone {
 		return
 	}
-	if r.cfg.Health.Stalled {
-		return // the others' votes could elect it
+	if e.due = false; !r.isFree() || !r.storeHasQuorum() || !mayHoldLease(r.self) {
+		e.due = mayHoldLease(r.self)
+		if wait := time.Duration(r.lease.served.Wall - r.cfg.Clock.Present().Wall); wait >= 0 {
+			r.campaignAfter(wait + time.Millisecond)
+		} else if r.isFree() {
+			r.freeFollowers()
+		}
+		return
 	}
-	r.election.withdrawn = false
-	r.election.deferred = 0
+	e.withdrawn, e.called = false, false
 	r.cfg.Env.Probe(probeCampaign)
 	r.rearm(true)
 	_ = r.rn.Campaign() // it has no error to give for a local message
 	r.cfg.Host.Ready(r)
 }
 
-// TakeOver has r stand for election at once and without a pre-vote, as if the leader
-// had told it to: peers do not hold their belief in that leader against it. It loses
-// to whoever has more in the log, like anybody, but the leader's term is over. It
-// reports whether r stands.
-func (r *Replica) TakeOver() bool {
-	if r.role != raft.StateFollower {
-		return false
+// freeFollowers lets the other voters know that r no longer leads, if it may have. They may still hear and
+// support its store although it hears none of them. It repeats that once in each election time-out.
+func (r *Replica) freeFollowers() {
+	e := &r.election
+	if r.hard.Vote != uint64(r.self.ReplicaID) || r.ticks < e.freeAgain {
+		return
 	}
-	r.wake(false)
-	r.rearm(true)
-	// An error would say that the message is not from a member, which r is.
-	_ = r.rn.Step(raftpb.Message{Type: raftpb.MsgTimeoutNow, From: uint64(r.self.ReplicaID), To: uint64(r.self.ReplicaID),
-		Term: r.rn.BasicStatus().Term})
-	r.cfg.Host.Ready(r)
-	return r.rn.BasicStatus().RaftState != raft.StateFollower
+	e.freeAgain = r.ticks + r.cfg.Tunables.ElectionTicks
+	for _, d := range r.state.Desc.Replicas {
+		if d.ReplicaID != r.self.ReplicaID {
+			r.address(&raftpb.Message{Type: raftpb.MsgPreVote, From: uint64(r.self.ReplicaID), To: uint64(d.ReplicaID), Term: r.term + 1})
+		}
+	}
 }
 
-// TransferLeadership has the leader hand over to another voter, once that has all
-// of its log; until then it takes no proposals, and after an election time-out it
-// gives up. It reports whether r may try.
-func (r *Replica) TransferLeadership(to kv.ReplicaDescriptor) bool {
-	if p, ok := r.progress(to.ReplicaID); r.role != raft.StateLeader || !ok || p.IsLearner || to.ReplicaID == r.self.ReplicaID {
-		return false
-	}
-	r.wake(true)
-	r.rn.TransferLeader(uint64(to.ReplicaID))
-	r.cfg.Host.Ready(r)
-	return true
-}
+// onlyFrees reports whether a request for votes comes from freeFollowers. It names no log, since its sender
+// is no candidate for whom a rival should withdraw.
+func onlyFrees(m *raftpb.Message) bool { return m.LogTerm == 0 }
 
 // silentElections is after how many times the time in which others would have elected a
 // leader a replica that hears of none is silent.

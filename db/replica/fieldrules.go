@@ -70,7 +70,7 @@ var identityRules = fieldrule.Table[Replica]{
 	fieldrule.Free[Replica]("checked", "it is the previous value for these rules"),
 	fieldrule.Free[Replica]("queued ackedEarly quiesced election held holding dropStaleAt", "they decide only when work is done"),
 	fieldrule.Free[Replica]("newcomers lagged load sample", "they are hints and statistics, and any value is safe"),
-	fieldrule.Free[Replica]("availability", "it decides only when requests are refused"),
+	fieldrule.Free[Replica]("parked", "it decides only when requests are refused"),
 	fieldrule.Free[Replica]("recovering", "it decides only whether the range is idle"),
 	fieldrule.Free[Replica]("interceptor", "it belongs to the simulator"),
 }
@@ -146,7 +146,6 @@ var appliedRules = fieldrule.Table[Replica]{
 var leaseRules = append(fieldrule.While("within one lease", func(a, b *Replica) bool { return a.state.Lease.Sequence == b.state.Lease.Sequence },
 	fieldrule.Constant("state.Lease.Replica", func(r *Replica) kv.ReplicaID { return r.state.Lease.Replica.ReplicaID }),
 	fieldrule.Constant("state.Lease.Start", func(r *Replica) hlc.Timestamp { return r.state.Lease.Start }),
-	fieldrule.Constant("state.Lease.Epoch", func(r *Replica) int64 { return r.state.Lease.Epoch }),
 	fieldrule.MonotonicTime("state.Lease.Expiration", func(r *Replica) hlc.Timestamp { return r.state.Lease.Expiration }),
 	fieldrule.MonotonicTime("state.Lease.ProposedTS", func(r *Replica) hlc.Timestamp { return r.state.Lease.ProposedTS }),
 	fieldrule.Monotonic("proposals.assigned", func(r *Replica) uint64 { return r.proposals.assigned }),
@@ -154,7 +153,15 @@ var leaseRules = append(fieldrule.While("within one lease", func(a, b *Replica) 
 	fieldrule.Monotonic("state.Lease.Sequence", func(r *Replica) int64 { return r.state.Lease.Sequence }),
 	fieldrule.Monotonic("lease.revoked", func(r *Replica) int64 { return r.lease.revoked }),
 	fieldrule.Always("lease.revoked", "is at most the applied lease", func(r *Replica) bool { return r.lease.revoked <= r.state.Lease.Sequence }),
-	fieldrule.Free[Replica]("lease.request lease.took lease.step lease.barred lease.unheard lease.followed lease.transferTerm lease.offered", "they decide only when a lease is requested"),
+	fieldrule.MonotonicTime("lease.served", func(r *Replica) hlc.Timestamp { return r.lease.served }),
+	fieldrule.Always("lease.splits", "is not negative", func(r *Replica) bool { return r.lease.splits >= 0 }),
+	fieldrule.Step("lease.handover", "keeps its successor while the replica leads in one term", func(a, b *Replica) bool {
+		return a.term != b.term || !b.IsLeader() || a.lease.successor == 0 || a.lease.successor == b.lease.successor
+	}),
+	fieldrule.Always("bound", "is none in a leader", func(r *Replica) bool { return !r.IsLeader() || r.bound.epoch == 0 }),
+	fieldrule.Always("supporters", "are none unless the replica leads", func(r *Replica) bool { return r.IsLeader() || len(r.supporters.epochs) == 0 }),
+	fieldrule.Free[Replica]("state.Lease.Epoch", "only stored leases have one, and nothing reads it"),
+	fieldrule.Free[Replica]("lease.request", "it decides only when a lease is requested"),
 )
 
 var servingRules = fieldrule.Table[Replica]{
@@ -210,7 +217,8 @@ var splitRules = fieldrule.Table[Replica]{
 	fieldrule.Free[Replica]("rangeID self rn log hard role term leader appends truncations incoming state.AppliedIndex state.AppliedTerm "+
 		"state.LeaseAppliedIndex proposals", "the right side is a new Raft group"),
 	fieldrule.Free[Replica]("state.Stats requests counters", "they are divided by key"),
-	fieldrule.Free[Replica](transientFields+" lease.request lease.took lease.step lease.barred lease.unheard lease.followed lease.transferTerm lease.offered", "they limit nothing that is served"),
+	fieldrule.Free[Replica]("bound supporters lease.served lease.splits lease.handover", "the lease's minimum covers what was served until the right side has a leader"),
+	fieldrule.Free[Replica](transientFields+" lease.request", "they limit nothing that is served"),
 }
 
 // inheritedTime returns the rule that the right side of a split has an applied timestamp of the left
@@ -223,7 +231,7 @@ func inheritedTime(field string, get func(*Replica) hlc.Timestamp) fieldrule.Rul
 
 // transientFields are those that neither a split nor a merge has to pass on.
 const transientFields = "cfg engine checked election queued ackedEarly quiesced ticks lastUse gone removed newcomers lagged interceptor held holding " +
-	"availability recovering sample dropStaleAt load closing.evaluating closing.early closing.listed closing.followers closing.asked"
+	"parked recovering sample dropStaleAt load closing.evaluating closing.early closing.listed closing.followers closing.asked"
 
 // mergeRules relate the right side of a merge to the left side that has absorbed it, by a command or
 // by a snapshot.
@@ -243,7 +251,7 @@ var mergeRules = fieldrule.Table[Replica]{
 		return right.allSince.LessEq(left.allSince) || left.log.truncated.index == left.state.AppliedIndex
 	}),
 	fieldrule.Free[Replica]("rangeID self rn log hard role term leader appends truncations incoming state.AppliedIndex state.AppliedTerm "+
-		"state.LeaseAppliedIndex state.Lease proposals lease frozen", "the right side's Raft group and lease end"),
+		"state.LeaseAppliedIndex state.Lease proposals lease bound supporters frozen", "the right side's Raft group and lease end"),
 	fieldrule.Free[Replica]("state.Stats", "the comparison of replicas recomputes them"),
 	fieldrule.Free[Replica]("requests counters closing.ahead", "waiting requests are sent again, and the left side keeps its configuration"),
 	fieldrule.Free[Replica](transientFields, "they limit nothing that is served"),

@@ -95,7 +95,7 @@ func (r *Replica) announceRoles() {
 
 // buggifyRequest lets faults act before a request is served. The leaseholder may evict its whole
 // timestamp cache or lock table at any time, and any replica may refuse. A leaseholder may also need a
-// new lease while writes are in flight, as it does when its epoch ends.
+// new lease while writes are in flight, as it does when it is elected again.
 func (r *Replica) buggifyRequest(ba *kv.BatchRequest) *kv.Error {
 	switch p := r.cfg.Env; {
 	case r.reads != nil && env.Buggify(p, buggifyForgetReads):

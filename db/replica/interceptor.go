@@ -27,9 +27,6 @@ func (r Intercepted) Config() *Config { return r.cfg }
 // Ticks returns the number of Raft ticks so far.
 func (r Intercepted) Ticks() int { return r.ticks }
 
-// SendRaft sends a message as if Raft had produced it.
-func (r Intercepted) SendRaft(m *raftpb.Message) { r.address(m) }
-
 // ChangesRange reports whether an entry holds a split, a merge or a change of replicas.
 func ChangesRange(e raftpb.Entry) bool {
 	kind := entryKind(&e)

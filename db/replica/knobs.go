@@ -25,9 +25,7 @@ var (
 	knobLogKeep      = env.Knob{Name: "raft.log.keep.factor", Default: 4, Min: 1, Max: 16, Doc: "how many times raft.log.bytes the log may reach for followers that are down"}
 	knobLogStale     = env.Knob{Name: "raft.log.stale.bytes", Default: 64 << 10, Min: 1 << 10, Max: 64 << 20, Doc: "bytes of log that start a truncation of what all replicas have"}
 	knobQuiesceAfter = env.Knob{Name: "raft.quiesce.ticks", Default: 6, Min: 1, Max: 1 << 30, Doc: "ticks without a request after which an idle range may quiesce"}
-	knobLease        = env.Knob{Name: "lease.duration", Default: int64(6 * time.Second), Min: int64(2 * time.Second), Max: int64(20 * time.Second), Time: true, Doc: "length of an expiration lease"}
-	knobLeaseRenew   = env.Knob{Name: "lease.renew.percent", Default: 50, Min: 20, Max: 90, Doc: "percent of the lease that is left when it is renewed; more if renewals are slow"}
-	knobLeaseEpoch   = env.Knob{Name: "lease.epoch", Default: 1, Min: 0, Max: 1, Doc: "1: ranges that liveness does not need have leases that last as long as their holder's epoch"}
+	knobLease        = env.Knob{Name: "lease.duration", Default: int64(2 * time.Second), Min: int64(time.Second), Max: int64(20 * time.Second), Time: true, Doc: "how long a store supports another after its heartbeat, besides the maximum clock offset; four heartbeats are sent in this time"}
 	// What a transaction writes after longer than that is moved up, and it has to refresh all it has
 	// read: with a tenth of a second nobody who talks across an ocean gets a commit through where
 	// others write too (lose-node-forever, seed 3, at commit 3f49e4a).
@@ -41,27 +39,26 @@ var (
 func Knobs() []*env.Knob {
 	return []*env.Knob{&knobTick, &knobCommitDelay, &knobHeartbeat, &knobElection, &knobMessage, &knobInflight, &knobUncommitted,
 		&knobApply, &knobEntryCache, &knobRepropose, &knobLogSize, &knobLogKeep, &knobLogStale, &knobQuiesceAfter, &knobLease,
-		&knobLeaseRenew, &knobLeaseEpoch, &knobClosedLag, &knobClosedLead, &knobMaxCommand, &knobSnapChunk}
+		&knobClosedLag, &knobClosedLead, &knobMaxCommand, &knobSnapChunk}
 }
 
 // Tunables are the values in force, read once for a store: the hot path asks for
 // them too often to look each up by name.
 type Tunables struct {
-	Tick, CommitDelay               time.Duration
-	HeartbeatTicks, ElectionTicks   int
-	MaxMessageBytes, MaxApplyBytes  int64
-	MaxUncommittedBytes             int64
-	MaxInflight                     int
-	EntryCacheBytes                 int64
-	ReproposeTicks                  int
-	LogBytes, LogKeepFactor         int64
-	LogStaleBytes                   int64
-	QuiesceTicks                    int
-	LeaseDuration, LeaseRenewBefore time.Duration // renewed when this is left, or earlier: see renewalMargin
-	EpochLeases                     bool
-	ClosedLag, ClosedLead           time.Duration
-	MaxCommandBytes                 int64
-	SnapshotChunkBytes              int64
+	Tick, CommitDelay              time.Duration
+	HeartbeatTicks, ElectionTicks  int
+	MaxMessageBytes, MaxApplyBytes int64
+	MaxUncommittedBytes            int64
+	MaxInflight                    int
+	EntryCacheBytes                int64
+	ReproposeTicks                 int
+	LogBytes, LogKeepFactor        int64
+	LogStaleBytes                  int64
+	QuiesceTicks                   int
+	LeaseDuration                  time.Duration
+	ClosedLag, ClosedLead          time.Duration
+	MaxCommandBytes                int64
+	SnapshotChunkBytes             int64
 }
 
 // ReadTunables reads the values in force.
@@ -82,13 +79,11 @@ func ReadTunables(p env.Process) *Tunables {
 		LogStaleBytes:       p.Knob(&knobLogStale),
 		QuiesceTicks:        int(p.Knob(&knobQuiesceAfter)),
 		LeaseDuration:       env.Duration(p, &knobLease),
-		EpochLeases:         p.Knob(&knobLeaseEpoch) == 1,
 		ClosedLag:           env.Duration(p, &knobClosedLag),
 		ClosedLead:          env.Duration(p, &knobClosedLead),
 		MaxCommandBytes:     p.Knob(&knobMaxCommand),
 		SnapshotChunkBytes:  p.Knob(&knobSnapChunk),
 	}
-	t.LeaseRenewBefore = t.LeaseDuration / 100 * time.Duration(p.Knob(&knobLeaseRenew))
 	return t
 }
 
@@ -112,10 +107,6 @@ const (
 	probeLeaseStasis       env.Probe = "replica: request in the lease's stasis"
 	probeLeaseProscribed   env.Probe = "replica: lease of an earlier incarnation found"
 	probeLeaseTooShort     env.Probe = "replica: request beyond the lease"
-	probeEpochEnding       env.Probe = "replica: epoch to be ended for a lease"
-	probeEpochEnded        env.Probe = "replica: epoch ended, before the lease"
-	probeContested         env.Probe = "replica: leader contests the epoch of a leaseholder that it does not hear"
-	probeYielded           env.Probe = "replica: leadership given up by a node without an epoch"
 	probeLeadershipFollows env.Probe = "replica: leadership handed to the leaseholder"
 	probeCampaign          env.Probe = "replica: campaign"
 	probeForgetLeader      env.Probe = "replica: forgot a leader that leads no more"
@@ -154,7 +145,7 @@ func Probes() []env.Probe {
 	return []env.Probe{probeAppendUnsynced, probeAppliedUnacked, probeEvaluated, probeLeaseMoved, probeReproposed,
 		probeNewLeaseIndex, probeRejectedLease, probeRejectedIndex, probeRejectedPrevious, probeRejectedHolder, probeAmbiguous,
 		probeLeaseAcquired, probeLeaseExtended, probeLeaseRevoked, probeLeaseTransferred, probeLeaseStasis,
-		probeLeaseProscribed, probeLeaseTooShort, probeEpochEnding, probeEpochEnded, probeContested, probeYielded, probeLeadershipFollows, probeCampaign, probeForgetLeader, probeLogConflict,
+		probeLeaseProscribed, probeLeaseTooShort, probeLeadershipFollows, probeCampaign, probeForgetLeader, probeLogConflict,
 		probeTruncated, ProbeLogCatchUp, probeTruncationHeld, probeQuiesced, probeWoke, probeSnapshotInstalled,
 		probeSnapshotIgnored, batcheval.ProbeClockBehindWrites, probeAckedEarly, batcheval.ProbeWriteForwarded, batcheval.ProbeForwarded,
 		batcheval.ProbeUncertain, probePrevented, batcheval.ProbeAbortSpan, batcheval.ProbeRecordRefused, probeStaged, batcheval.ProbeStagingVoid,

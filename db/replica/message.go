@@ -17,6 +17,8 @@ type Message struct {
 	RangeID  kv.RangeID
 	From, To kv.ReplicaDescriptor
 	Raft     raftpb.Message
+	// Epoch is that of the promise by which a responding follower is bound to its leader, or 0.
+	Epoch int64
 	// Quiesce marks a heartbeat by which the leader says that nothing is left to
 	// do: a follower at exactly its term and commit index goes to sleep with it.
 	Quiesce bool
@@ -46,7 +48,7 @@ const (
 // Size is the length of Encode's output.
 func (m *Message) Size() int {
 	n := m.Raft.Size()
-	all := codec.SizeVarint(int64(m.RangeID)) + m.From.Size() + m.To.Size() + 2*codec.SizeBool +
+	all := codec.SizeVarint(int64(m.RangeID)) + m.From.Size() + m.To.Size() + codec.SizeVarint(m.Epoch) + 2*codec.SizeBool +
 		codec.SizeUvarint(uint64(n)) + n
 	if !m.Closed.TS.IsEmpty() {
 		all += m.Closed.Size()
@@ -58,7 +60,7 @@ func (m *Message) Size() int {
 func (m *Message) Encode(b []byte) []byte {
 	b = codec.AppendVarint(b, int64(m.RangeID))
 	b = m.To.Encode(m.From.Encode(b))
-	b = codec.AppendBool(b, m.Quiesce)
+	b = codec.AppendBool(codec.AppendVarint(b, m.Epoch), m.Quiesce)
 	var flags byte
 	if m.Wake {
 		flags |= flagWake
@@ -89,7 +91,7 @@ func (m *Message) Encode(b []byte) []byte {
 // DecodeMessage reads what Encode wrote.
 func DecodeMessage(r *codec.Reader) Message {
 	m := Message{RangeID: kv.RangeID(r.Varint()), From: kv.DecodeReplicaDescriptor(r), To: kv.DecodeReplicaDescriptor(r)}
-	m.Quiesce = r.Bool()
+	m.Epoch, m.Quiesce = r.Varint(), r.Bool()
 	flags := r.Byte()
 	if flags >= messageFlags {
 		r.Failf("replica: unknown flags of a message %x", flags)

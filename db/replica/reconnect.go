@@ -25,7 +25,7 @@ func (r *Replica) Reconnected(n kv.NodeID) {
 		}
 		switch r.rn.BasicStatus().RaftState {
 		case raft.StateFollower:
-			isBackingOff := !mayHoldLease(r.self) && r.election.elapsed >= r.election.target
+			isBackingOff := r.election.elapsed >= r.election.target
 			if isBackingOff && d.Type.Votes() {
 				r.sendWake(d)
 			}
@@ -40,11 +40,10 @@ func (r *Replica) Reconnected(n kv.NodeID) {
 }
 
 // appendAgain sends a follower the entries after the last one that it has acknowledged,
-// none if it has all. Raft continues from its answer. An abdicating leader sends nothing, since
-// any message would delay the election of its successor.
+// none if it has all. Raft continues from its answer.
 func (r *Replica) appendAgain(to kv.ReplicaID) {
 	p, ok := r.progress(to)
-	if !ok || p.State == tracker.StateSnapshot || r.isAbdicating() {
+	if !ok || p.State == tracker.StateSnapshot {
 		return
 	}
 	term, err := r.log.Term(p.Match)
@@ -74,6 +73,9 @@ func (r *Replica) askAgain(to kv.ReplicaID, kind raftpb.MessageType, ahead uint6
 	}
 	st := r.rn.BasicStatus()
 	r.cfg.Env.Probe(rules.ResentAfterReconnect)
-	r.address(&raftpb.Message{Type: kind, From: st.ID, To: uint64(to), Term: st.Term + ahead,
-		Index: r.log.last.index, LogTerm: r.log.last.term})
+	m := &raftpb.Message{Type: kind, From: st.ID, To: uint64(to), Term: st.Term + ahead, Index: r.log.last.index, LogTerm: r.log.last.term}
+	if r.election.called && kind == raftpb.MsgVote {
+		m.Context = []byte(calledElection)
+	}
+	r.address(m)
 }

@@ -45,11 +45,3 @@ func (r *Replica) Abandon() {
 		r.leave()
 	}
 }
-
-// SuspectLeader wakes a quiesced follower whose leader is on a store that has failed. The leader's
-// node is still live, so nothing else would start an election.
-func (r *Replica) SuspectLeader(failed kv.StoreID) {
-	if d, ok := r.peer(r.leader); ok && d.StoreID == failed {
-		r.wake(false)
-	}
-}

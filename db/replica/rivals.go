@@ -9,12 +9,12 @@ import (
 	"simulacrum/db/rules"
 )
 
-// Random time-outs separate only the campaigns that they start. The survivors of a quiesced range
-// campaign as soon as a request wakes them. Each would grant the other's pre-vote, vote for itself,
+// Random time-outs separate only the campaigns that they start. The survivors of a range campaign
+// as soon as their support for its leader ends. Each would grant the other's pre-vote, vote for itself,
 // and then wait for an election time-out. So rivals are ranked, and the lower one withdraws.
 
-// noteRival handles another replica's request for votes during r's own campaign, or while that is
-// deferred. It runs before Raft sees the request. With lossy links, r keeps deferring its campaign.
+// noteRival handles another replica's request for votes during r's own campaign. It runs before Raft
+// sees the request.
 func (r *Replica) noteRival(m *raftpb.Message) {
 	st := r.rn.BasicStatus()
 	isVote := m.Type == raftpb.MsgVote
@@ -28,14 +28,10 @@ func (r *Replica) noteRival(m *raftpb.Message) {
 		// of them wins, the higher one tries again early.
 		e := &r.election
 		e.elapsed = max(e.elapsed, e.target-r.cfg.Tunables.HeartbeatTicks-1)
-	case r.compareLog(m) > 0 && !r.hasLossyLinks():
-		r.election.deferred = 0 // the rival cannot have r's vote, and may need it
+	case !isVote && m.Term > st.Term && r.compareLog(m) > 0 && st.RaftState != raft.StateCandidate:
+		r.campaign() // the rival cannot have r's vote, and its own may be all that r lacks
 	}
 }
-
-// deferCampaign lets the others campaign first, after r has lost its quorum as the leader. Its links may
-// be good enough to win an election again, and still too bad to lead.
-func (r *Replica) deferCampaign() { r.election.deferred = 2 * r.cfg.Tunables.ElectionTicks }
 
 // compareLog returns a positive number if r has a newer log than the sender of a request for votes,
 // and 0 if the logs are equal.
@@ -49,19 +45,17 @@ func (r *Replica) outranks(m *raftpb.Message) bool {
 	return cmp.Or(r.compareLog(m), cmp.Compare(m.From, uint64(r.self.ReplicaID))) > 0
 }
 
-// campaignIfDeposed campaigns at once if a later term has ended r's term, and r has neither voted nor
-// seen a leader in it. The candidate of that term may lack entries and be unable to win.
-// If the term does have a leader, its followers ignore the pre-vote. With lossy links, r waits instead.
+// campaignIfDeposed campaigns if a later term has ended r's term, and r has neither voted nor seen a leader
+// in it. The candidate of that term may lack entries and be unable to win. If r has lost its vote instead,
+// the campaign frees its followers.
 func (r *Replica) campaignIfDeposed(previousTerm uint64) {
-	switch st := r.rn.BasicStatus(); {
-	case st.Term <= previousTerm || st.Lead != raft.None || st.Vote != raft.None:
-	case r.hasLossyLinks():
-		r.deferCampaign()
-	default:
-		r.campaign()
+	if st := r.rn.BasicStatus(); st.Term > previousTerm && st.Lead == raft.None && st.Vote == raft.None || !mayHoldLease(r.self) {
+		r.campaignSoon()
 	}
 }
 
-// isCalledElection reports whether a request for votes comes from a campaign that MsgTimeoutNow has
-// started. Raft does not export the name of this context.
-func isCalledElection(m *raftpb.Message) bool { return string(m.Context) == "CampaignTransfer" }
+// calledElection marks the requests for votes of a campaign that MsgTimeoutNow has started. Raft does not
+// export it.
+const calledElection = "CampaignTransfer"
+
+func isCalledElection(m *raftpb.Message) bool { return string(m.Context) == calledElection }

@@ -20,6 +20,7 @@ func TestFormats(t *testing.T) {
 	var n Node
 	n.kinds[kind] = &Kind{Request: decode, Response: decode}
 	formats.Run(t, "rpc", func(s *formats.Suite) {
+		s.Skip("rpc.frame", "divided") // it replaces the payload; TestLargeFrameTravelsInParts covers it
 		s.Skip("rpc.frame", "size")
 		for typ := frameRequest; typ <= frameClose; typ++ {
 			formats.Check(s, fmt.Sprintf("frame %d", typ), (*frame).Encode, n.decode, func(f *frame) {

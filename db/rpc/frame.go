@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"simulacrum/db/codec"
@@ -62,6 +63,7 @@ const (
 	frameBack   // of a stream, to who opened it
 	frameCredit // of a stream: so many bytes were taken
 	frameClose  // of a stream
+	framePart   // of the payload of a later frame
 )
 
 // frame is what travels. Which fields are used depends on the type.
@@ -75,6 +77,7 @@ type frame struct {
 	wall    int64         // pong: the sender's wall clock
 	credit  int64         // credit
 	payload env.Message   // request, response, one-way, and messages of streams
+	divided bool          // the payload came in parts
 	size    int           // of payload, if known: to find it out means to walk through all of it
 }
 
@@ -100,6 +103,8 @@ func (f *frame) Size() int {
 		n += codec.SizeByte + f.payloadSize()
 	case framePing:
 		n += codec.SizeUvarint(f.id)
+	case framePart:
+		n += codec.SizeUvarint(f.id) + f.payloadSize()
 	case framePong:
 		n += codec.SizeUvarint(f.id) + codec.SizeVarint(f.wall)
 	case frameOpen, frameData, frameBack:
@@ -114,8 +119,14 @@ func (f *frame) Size() int {
 
 // Encode implements env.Message.
 func (f *frame) Encode(b []byte) []byte {
-	b = f.clock.Encode(append(b, byte(f.typ)))
+	typ := byte(f.typ)
+	if f.divided {
+		typ |= dividedFlag
+	}
+	b = f.clock.Encode(append(b, typ))
 	switch f.typ {
+	case framePart:
+		b = f.payload.Encode(codec.AppendUvarint(b, f.id))
 	case frameRequest:
 		b = codec.AppendUvarint(append(b, f.kind), f.id)
 		b = f.payload.Encode(codec.AppendVarint(b, int64(f.timeout)))
@@ -143,20 +154,24 @@ func (f *frame) Encode(b []byte) []byte {
 // node does not know has no payload: the receiver must be able to refuse it.
 func (n *Node) decode(b []byte) (env.Message, error) {
 	r := codec.NewReader(b)
-	f := &frame{typ: frameType(r.Byte()), clock: hlc.Decode(r)}
+	typ := r.Byte()
+	f := &frame{typ: frameType(typ &^ dividedFlag), divided: typ&dividedFlag != 0, clock: hlc.Decode(r)}
 	switch f.typ {
+	case framePart:
+		f.id = r.Uvarint()
+		f.payload = part(slices.Clone(r.Rest()))
 	case frameRequest:
 		f.kind, f.id, f.timeout = r.Byte(), r.Uvarint(), time.Duration(r.Varint())
 		if f.timeout < 0 {
 			r.Fail(ErrProtocol)
 		}
-		n.decodeRequest(f, r)
+		n.decodePayload(f, r)
 	case frameOneway:
 		f.kind = r.Byte()
-		n.decodeRequest(f, r)
+		n.decodePayload(f, r)
 	case frameOpen, frameData:
 		f.kind, f.id = r.Byte(), r.Uvarint()
-		n.decodeRequest(f, r)
+		n.decodePayload(f, r)
 	case frameCredit:
 		f.id, f.credit = r.Uvarint(), r.Varint()
 	case frameClose:
@@ -165,11 +180,7 @@ func (n *Node) decode(b []byte) (env.Message, error) {
 		}
 	case frameResponse, frameBack:
 		f.kind, f.id = r.Byte(), r.Uvarint()
-		if k := n.kinds[f.kind]; k == nil || k.Response == nil {
-			r.Fail(ErrProtocol)
-		} else {
-			f.payload = k.Response(r)
-		}
+		n.decodePayload(f, r)
 	case frameReject:
 		f.code, f.id = rejection(r.Byte()), r.Uvarint()
 		if f.code == 0 || f.code >= numRejections {
@@ -182,16 +193,28 @@ func (n *Node) decode(b []byte) (env.Message, error) {
 	default:
 		r.Fail(ErrProtocol)
 	}
+	if f.divided && (f.payload == nil || f.typ == framePart) {
+		r.Fail(ErrProtocol)
+	}
 	if err := r.Done(); err != nil {
 		return nil, err
 	}
 	return f, nil
 }
 
-func (n *Node) decodeRequest(f *frame, r *codec.Reader) {
-	if k := n.kinds[f.kind]; k != nil && r.Err() == nil {
+// decodePayload reads the payload of a frame by its kind.
+func (n *Node) decodePayload(f *frame, r *codec.Reader) {
+	k, isResponse := n.kinds[f.kind], f.typ == frameResponse || f.typ == frameBack
+	switch {
+	case f.divided:
+		f.payload = part(nil)
+	case isResponse && (k == nil || k.Response == nil):
+		r.Fail(ErrProtocol)
+	case isResponse:
+		f.payload = k.Response(r)
+	case k != nil && r.Err() == nil:
 		f.payload = k.Request(r)
-	} else {
+	default:
 		r.Rest()
 	}
 }

@@ -25,7 +25,7 @@ func (c *conn) arm(d time.Duration) {
 }
 
 // tick closes the connection if the peer has been silent for too long since the last ping or if
-// the connection is unused, and otherwise sends the next ping when it is due. A time-out may be a sign of loss.
+// the connection is unused, and otherwise sends the next ping when it is due.
 func (c *conn) tick() {
 	n := c.link.node
 	now := n.e.Mono()
@@ -40,7 +40,6 @@ func (c *conn) tick() {
 		if left <= 0 {
 			n.stats.PingTimeouts++
 			n.e.Probe(ProbePingTimeout)
-			c.link.peer.loss.noteTimeout(now, c.link.peer.heardSince(now-n.pingTimeout/2))
 			c.close(ErrPingTimeout)
 			return
 		}
@@ -89,7 +88,7 @@ func (c *conn) unused(now time.Duration) bool {
 	return true
 }
 
-// measure records the round trip, the clock offset and the signs of loss that the answer to a ping shows.
+// measure records the round trip and the clock offset that the answer to a ping shows.
 func (c *conn) measure(f *frame) {
 	if !c.waiting || f.id != c.pingID {
 		return
@@ -100,9 +99,6 @@ func (c *conn) measure(f *frame) {
 	// The peer read its clock somewhere between the two moments. The middle is the
 	// best guess, and wrong by half a round trip at most.
 	p := c.link.peer
-	if c.link.class == System {
-		p.loss.noteAnswer(c.pingAt, now)
-	}
 	p.samples.add(sample{
 		rtt: rtt, at: now,
 		offset: time.Duration(f.wall - n.e.Wall() + int64(rtt/2)),
@@ -188,17 +184,6 @@ func (n *Node) RTT(to string) (rtt time.Duration, ok bool) {
 		return o.RTT, ok
 	}
 	return 0, false
-}
-
-// LatestRTT returns the shorter of the last two round trips to a peer, or 0 if there are fewer. It
-// shows a new delay sooner than RTT, and ignores a single late answer.
-func (n *Node) LatestRTT(to string) time.Duration {
-	p := n.peers[to]
-	if p == nil || p.samples.n < 2 {
-		return 0
-	}
-	s := &p.samples
-	return min(s.ring[(s.n-1)%len(s.ring)].rtt, s.ring[(s.n-2)%len(s.ring)].rtt)
 }
 
 // RemoteOffsets lists the peers whose clocks were measured of late, by name.

@@ -12,7 +12,6 @@ type peer struct {
 	name    string
 	links   [NumClasses]*link
 	samples samples
-	loss    lossSigns
 	replies *window // of the default connection that the peer has dialed; may be nil
 	// isMeasured: it is among the node's measuredPeers.
 	isMeasured bool
@@ -214,10 +213,16 @@ func (c *conn) Receive(_ env.Conn, m env.Message) {
 		return
 	}
 	c.heardAt, c.skippedPings = n.e.Mono(), false
+	f, err := n.assemble(c.conn, f)
+	if err != nil {
+		c.close(ErrProtocol)
+	}
+	if err != nil || f == nil {
+		return
+	}
 	switch f.typ {
 	case framePong:
 		c.pong(f)
-		n.noteMark(c.link.peer.name, f.id)
 		c.receiveMark(f.id)
 	case frameResponse:
 		c.unconfirmed = c.unconfirmed && f.id != c.lastCall
@@ -251,6 +256,7 @@ func (c *conn) Closed(_ env.Conn, err error) { c.end(err) }
 
 // close ends the connection from this side.
 func (c *conn) close(err error) {
+	delete(c.link.node.parts, c.conn)
 	if !c.over {
 		c.conn.Close()
 		c.end(err)

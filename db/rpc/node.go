@@ -65,6 +65,7 @@ type OnewayHandler func(from string, m env.Message)
 
 // Node is one process's end of all calls.
 type Node struct {
+	parts map[env.Conn][]byte // of frames that are still arriving; looked up only
 	e     env.Env
 	clock *hlc.Clock
 	name  string

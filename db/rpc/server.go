@@ -22,6 +22,7 @@ func (s *server) Closed(c env.Conn, err error) {
 	if w := (*Node)(s).windowOf(c); w != nil {
 		s.peers[c.Peer()].replies = nil
 	}
+	delete(s.parts, c)
 	if n := (*Node)(s); n.onClosed != nil && !n.stopped {
 		n.onClosed(c.Peer())
 	}
@@ -52,6 +53,12 @@ func (s *server) Receive(c env.Conn, m env.Message) {
 	if a := n.accepted[c]; a != nil {
 		a.heardAt = n.e.Mono()
 	}
+	if f, err = n.assemble(c, f); err != nil {
+		c.Close()
+	}
+	if err != nil || f == nil {
+		return
+	}
 	switch f.typ {
 	case frameOpen:
 		a := n.accept(c)
@@ -65,7 +72,6 @@ func (s *server) Receive(c env.Conn, m env.Message) {
 			}
 		}
 	case framePing:
-		n.noteMark(c.Peer(), f.id)
 		if f.id&serverMark != 0 {
 			n.receiveEcho(c, f.id)
 			return

@@ -32,65 +32,62 @@ func TestWindowKeepsOrderAndGrows(t *testing.T) {
 func TestCallThatEndsInTheWindowIsNeverSent(t *testing.T) {
 	w := newWorld(t, 1, nil)
 	a, b := w.start("a"), w.start("b").serve()
-	large := text(strings.Repeat("x", minWindow))
+	large := text(strings.Repeat("x", minWindow-smallFrame))
 	a.Go("calls", func(task env.Task) {
 		_, _ = a.node.Call(task, "b", echoKind, text("connect"), 0)
-		for _, wantSent := range []bool{true, false} {
+		for _, wantSent := range []bool{true, true, false} {
 			if _, err := a.node.Call(task, "b", echoKind, large, w.delay/2); err == nil || MaybeSent(err) != wantSent {
 				t.Errorf("got %v, want an error with Sent = %t", err, wantSent)
 			}
 		}
 	})
 	w.run(time.Second)
-	if s := b.node.Stats(); s.Served+s.Expired != 2 {
-		t.Errorf("want two requests at the server: %+v", s)
+	if s := b.node.Stats(); s.Served+s.Expired != 3 {
+		t.Errorf("want three requests at the server: %+v", s)
 	}
 }
 
-// oldPeer is either end of a connection in a release without windows. It answers each ping, ignores
-// pongs, and counts other frames.
-type oldPeer struct {
-	*server
-	frames int
-}
-
-func (p *oldPeer) Receive(c env.Conn, m env.Message) {
-	switch f := m.(*frame); f.typ {
-	case framePing:
-		_ = c.Send(&frame{typ: framePong, id: f.id})
-	case framePong:
-	default:
-		p.frames++
-	}
-}
-
-func TestWindowsWithOlderPeer(t *testing.T) {
+func TestLargeFrameTravelsInParts(t *testing.T) {
 	w := newWorld(t, 1, nil)
-	current, old := w.start("new").serve(), w.start("old").serve()
-	asServer, asDialer := &oldPeer{server: (*server)(old.node)}, &oldPeer{server: (*server)(old.node)}
-	old.Listen(func(env.Conn) env.Handler { return asServer })
-	large := text(strings.Repeat("x", minWindow))
-	const count = 4
-	current.Go("send", func(env.Task) {
-		for range count {
-			current.node.Send("old", echoKind, large)
+	a, b := w.start("a"), w.start("b").serve()
+	var large text
+	for i := 0; len(large) < 8*minWindow; i++ {
+		large += text(strings.Repeat(string(rune('a'+i%26)), partBytes-1))
+	}
+	var order []string
+	call := func(name string, m text, after time.Duration) {
+		a.Go(name, func(task env.Task) {
+			_ = task.Sleep(after)
+			if got, err := a.node.Call(task, "b", echoKind, m, time.Minute); err != nil || !strings.HasSuffix(string(got.(text)), string(m)) {
+				t.Errorf("the %s call returned other bytes, or the error %v", name, err)
+			}
+			order = append(order, name)
+		})
+	}
+	call("first", "connect", 0)
+	call("large", large, time.Second)
+	call("small", "x", time.Second+w.delay/2)
+	w.run(time.Minute)
+	if got := strings.Join(order, " "); got != "first small large" || len(b.node.parts)+len(a.node.parts) > 0 {
+		t.Errorf("the calls ended in the order %q, or parts are left", got)
+	}
+}
+
+func TestPartAtWrongOffsetIsRefused(t *testing.T) {
+	n := newWorld(t, 1, nil).start("a").node
+	for _, c := range []struct {
+		offset uint64
+		want   error
+	}{{0, nil}, {2, nil}, {0, nil}, {4, ErrProtocol}} {
+		if _, err := n.assemble(nil, &frame{typ: framePart, id: c.offset, payload: part("ab")}); err != c.want {
+			t.Errorf("a part at %d: got %v, want %v", c.offset, err, c.want)
 		}
-	})
-	old.Go("call", func(env.Task) {
-		c := old.Dial("new", asDialer)
-		for range count {
-			_ = c.Send(&frame{typ: frameRequest, kind: echoKind.ID, payload: large})
-		}
-	})
-	w.run(time.Second)
-	if asServer.frames != count || asDialer.frames != count {
-		t.Errorf("the older node got %d messages and %d answers, want %d of each", asServer.frames, asDialer.frames, count)
 	}
 }
 
 func TestFrameDoesNotOverfillGrownWindow(t *testing.T) {
 	a := newWorld(t, 1, nil).start("a")
-	large := &frame{typ: frameRequest, kind: noteKind.ID, payload: text(strings.Repeat("x", minWindow))}
+	large := &frame{typ: frameRequest, kind: noteKind.ID, payload: text(strings.Repeat("x", minWindow-smallFrame))}
 	size := large.windowBytes()
 	// The window has room for one byte more than is unconfirmed.
 	w := &window{n: a.node, confirmed: 2*size + 1, sent: 4*size + 1, echoes: []echo{{at: a.Mono()}}}

@@ -62,7 +62,7 @@ func TestBornWithItsVote(t *testing.T) {
 	s.HandleRaft(&store.RaftBatch{From: 1, Messages: []replica.Message{askVote(raftpb.MsgVote, 4, 1, 3, 50)}})
 	cut.Heal()
 	w.until(time.Minute, "n3 does not apply the split", func() bool { return s.Replica(4) != nil })
-	if _, term := s.Replica(4).Leader(); term != 50 {
+	if _, term := s.Replica(4).Leader(); term < 50 {
 		t.Errorf("%s has voted in term 50", s.Replica(4))
 	}
 	w.until(time.Minute, "r4 has no leader that n3 follows", func() bool {

@@ -21,7 +21,7 @@ func TestLargeRangeIsDividedInItsSleep(t *testing.T) {
 }
 
 func testLargeRange(t *testing.T, epochs int64) {
-	w := newWorld(t, map[string]int64{"lease.epoch": epochs, "raft.quiesce.ticks": 6, "range.max.bytes": 4 << 10, "range.split.interval": int64(time.Minute)}, nil)
+	w := newWorld(t, map[string]int64{loudKnob: epochs, "raft.quiesce.ticks": 6, "range.max.bytes": 4 << 10, "range.split.interval": int64(time.Minute)}, nil)
 	s := w.node(1).server
 	s.env.Go("test", func(task env.Task) {
 		for i := range 8 {

@@ -24,7 +24,7 @@ func newLeaseMoves(t *testing.T) *leaseMoves { return newSleepyMoves(t, 1<<30, 0
 
 // newSleepyMoves is newLeaseMoves with ranges that go to sleep.
 func newSleepyMoves(t *testing.T, ticks, epochs int64) *leaseMoves {
-	w := &leaseMoves{world: newWorld(t, map[string]int64{"lease.duration": int64(5 * time.Second), "raft.quiesce.ticks": ticks, "lease.epoch": epochs}, nil)}
+	w := &leaseMoves{world: newWorld(t, map[string]int64{"lease.duration": int64(5 * time.Second), "raft.quiesce.ticks": ticks, loudKnob: epochs}, nil)}
 	w.watch = w
 	return w
 }

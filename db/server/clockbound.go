@@ -10,7 +10,6 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/rules"
 	"simulacrum/db/storage"
-	"simulacrum/db/store"
 	"simulacrum/sim/env"
 )
 
@@ -45,6 +44,9 @@ func (s *Server) waitForClock(t env.Task) error {
 	return s.moveClockBound(t, 0)
 }
 
+// maxBoundWrite limits how much a slow disk lengthens the bound.
+const maxBoundWrite = 4 * time.Second
+
 // keepClockBound keeps the bound ahead of the clock. If the disk stalls, the node stops serving when
 // its clock reaches the bound.
 func (s *Server) keepClockBound(t env.Task) {
@@ -52,7 +54,7 @@ func (s *Server) keepClockBound(t env.Task) {
 	for t.Sleep(env.Duration(s.env, knobClockBound)/2) == nil && !s.closing {
 		// A bound must outlast its own write and the next one, or a node with a slow disk could not
 		// even transfer its leases. One long write is ignored, since a restart waits for the bound.
-		writeTime := min(last, beforeLast, 2*store.StallTimeout)
+		writeTime := min(last, beforeLast, maxBoundWrite)
 		began := s.env.Mono()
 		if err := s.moveClockBound(t, 2*writeTime); err != nil && !errors.Is(err, env.ErrTimeout) {
 			return
@@ -67,19 +69,17 @@ func (s *Server) moveClockBound(t env.Task, extra time.Duration) error {
 	bound := s.clock.NextBound(env.Duration(s.env, knobClockBound) + extra).Forward(s.clockBound)
 	var b storage.Batch
 	b.Put(clockBoundKey, bound.Encode(nil))
-	// One disk is enough, because a start reads all of them.
+	// One disk is enough, because a start reads all of them. The bound counts even if nobody waits for it any more.
 	var synced env.Promise[struct{}]
 	s.commitToAll(&b, func() {
+		s.clockBound = s.clockBound.Forward(bound)
+		s.clock.SetBound(s.clockBound)
 		if !synced.Ready() {
 			synced.Resolve(struct{}{}, nil)
 		}
 	})
-	if _, err := synced.Wait(t, "server: clock bound", s.clockBoundPatience()); err != nil {
-		return err
-	}
-	s.clockBound = bound
-	s.clock.SetBound(bound)
-	return nil
+	_, err := synced.Wait(t, "server: clock bound", s.clockBoundPatience())
+	return err
 }
 
 // clockBoundPatience returns how long moveClockBound waits for a sync. With several disks it must

@@ -74,7 +74,7 @@ func (v *clusterView) Stores(now hlc.Timestamp) []placement.Store {
 		}
 		c := &d.Capacity
 		all = append(all, placement.Store{ID: id, Node: d.NodeID, Locality: node.Locality, Attributes: slices.Concat(node.Attributes, d.Attributes),
-			Capacity: v.stores.usableCapacity(c), Used: c.Used, Ranges: c.Ranges, Leases: c.Leases, Load: c.Load, Status: status, Slow: isSlow(d.StoreDescriptor)})
+			Capacity: v.stores.usableCapacity(c), Used: c.Used, Ranges: c.Ranges, Leases: c.Leases, Load: c.Load, Status: status})
 	}
 	return all
 }

@@ -16,7 +16,7 @@ func TestDecommissionDuringMove(t *testing.T) {
 	soak.Slow(t)
 	refused, seen := 0, 0
 	for delay := time.Duration(0); delay < 100*time.Millisecond; delay += 5 * time.Millisecond {
-		w := newWorld(t, map[string]int64{"lease.epoch": 1}, nil)
+		w := newWorld(t, map[string]int64{loudKnob: 1}, nil)
 		n, over, left := w.node(1), 0, false
 		var moved error
 		n.proc.Go("decommission", func(task env.Task) {

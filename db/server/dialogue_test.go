@@ -37,7 +37,7 @@ import (
 //	split k [&] | merge k [&]                      asked of the range that holds k
 //	change k [+n4] [-n1] [~n5] [lease=n2] [&]      so: adds, removes, makes non-voting
 //	run D | state | locks | ranges | leases rN ...
-//	pause n | resume n | silence n                 the last ends a node's heartbeats, and nothing else
+//	pause n | resume n
 //
 // Left out are the search for the leaseholder, and heartbeats that find nothing new.
 //
@@ -342,8 +342,6 @@ func (d *dialogue) command(f []string) {
 		d.ranges()
 	case "leases":
 		d.leases(f[1:])
-	case "silence":
-		w.node(nodeID(f[1])).server.liveness.Stop()
 	case "pause":
 		w.node(nodeID(f[1])).machine.Pause()
 	case "resume":

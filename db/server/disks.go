@@ -52,7 +52,6 @@ type localStore struct {
 	store   *store.Store
 	failure error // why it is offline; nil if it is online
 
-	stalled, slow bool // as last gossiped
 }
 
 // nodeEnv is the environment of a node with several disks.
@@ -187,10 +186,14 @@ func (s *Server) openStores(t env.Task) (err error) {
 }
 
 func (s *Server) openStore(t env.Task, id kv.StoreID, incarnation uint32, e env.Env, engine *storage.Engine) (*store.Store, error) {
+	var served hlc.Timestamp
+	if s.started { // unlike a restarted node, a reopened store has not waited for the clock
+		served = s.clockBound
+	}
 	return store.Open(t, store.Config{
 		Env: e, Engine: engine, Clock: s.clock, NodeID: s.cfg.NodeID, StoreID: id, Incarnation: incarnation, Version: &s.gate,
 		Transport: (*transport)(s), Cluster: (*clusterView)(s), Observer: s.cfg.Observer, Sender: (*anywhere)(s), DB: s.db,
-		Interceptors: s.cfg.RaftInterceptors, Deaf: s.rpc.Deaf, LossyLink: (*transport)(s).Lossy,
+		Interceptors: s.cfg.RaftInterceptors, Near: s.near, Backlogged: (*transport)(s).backlogged, Served: served,
 	})
 }
 
@@ -246,7 +249,6 @@ func (s *Server) reopen(t env.Task, d *localStore, e env.Env, served hlc.Timesta
 	if err != nil {
 		return err
 	}
-	st.SetEpochs(s.liveness)
 	d.env, d.engine, d.store, d.failure = e, engine, st, nil
 	s.env.Log("server: s%d is online again", d.id)
 	s.env.Probe(ProbeStoreReopened)
@@ -268,11 +270,8 @@ func (s *Server) publishStore(d *localStore, c gossip.StoreCapacity) {
 	if len(desc.Trips) > 0 {
 		s.env.Probe(rules.RoundTripsGossiped)
 	}
-	switch {
-	case d.failure != nil || d.stalled:
+	if d.failure != nil || d.store.Support().Stalled() {
 		desc.Attributes = []string{offlineAttribute}
-	case d.slow:
-		desc.Attributes = []string{slowAttribute}
 	}
 	if err := s.gossip.PublishStore(desc, 0); err != nil {
 		s.env.Log("server: %v", err)

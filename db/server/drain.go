@@ -43,17 +43,15 @@ func (s *Server) Drain(t env.Task) {
 	t.SetDeadline(0)
 }
 
-// handOver transfers the node's leases and Raft leaderships, and returns the number of ranges for
-// which the caller must try again. A lease goes to the allocator's choice, or else to the first
-// replica that takes it. A range is done only when another leader is known: its election may need
-// this node's vote, and the new leaseholder may not have learned of its lease before.
+// handOver transfers the node's leases, and returns the number of ranges for which the caller must try
+// again. A range is done only when another leader is known, since its election may need this node's vote.
 //
 // The transfers run in parallel, so that a slow replica does not delay other ranges.
 func (s *Server) handOver(t env.Task, until time.Duration) (left int) {
 	var given []*env.Promise[struct{}]
 	fan := fanout.NewUnsized(s.env, fanout.Broadcast)
 	s.VisitReplicas(func(r *replica.Replica) bool {
-		if s.mustGive(r) {
+		if r.IsLeader() {
 			i := len(given)
 			p := new(env.Promise[struct{}])
 			given = append(given, p)
@@ -63,8 +61,6 @@ func (s *Server) handOver(t env.Task, until time.Duration) (left int) {
 				_, _ = fanout.Do(t, fan, i, func() (bool, error) { return s.Guard(func() { s.giveLease(t, r) }), nil })
 				p.Resolve(struct{}{}, nil)
 			})
-		} else if r.IsLeader() && r.LeaseStatus(s.clock.Now()) != replica.LeaseOther { // else leadership follows the lease
-			s.Guard(func() { s.others(r, r.TransferLeadership) })
 		}
 		return true
 	})
@@ -77,7 +73,7 @@ func (s *Server) handOver(t env.Task, until time.Duration) (left int) {
 		if len(r.Desc().Replicas) == 1 { // no other node can take over
 			return true
 		}
-		if leader, _ := r.Leader(); s.mustGive(r) || leader == 0 || leader == r.Self().ReplicaID {
+		if leader, _ := r.Leader(); leader == 0 || leader == r.Self().ReplicaID {
 			left++
 		}
 		return true
@@ -85,37 +81,13 @@ func (s *Server) handOver(t env.Task, until time.Duration) (left int) {
 	return left
 }
 
-// mustGive reports that others would have to wait for a lease of r to end. That is so as well when it
-// was revoked for a transfer that failed: it serves nobody, but only this replica knows.
-func (s *Server) mustGive(r *replica.Replica) bool {
-	status := r.LeaseStatus(s.clock.Present())
-	return status == replica.LeaseValid || status == replica.LeaseRevoked
-}
-
+// giveLease transfers a lease to another node that stays, and whose store is online.
 func (s *Server) giveLease(t env.Task, r *replica.Replica) {
-	give := func(to kv.StoreID) bool {
-		_, err := r.TransferLease(t, to)
-		if err == nil {
-			s.env.Probe(rules.DrainTransferredLease)
-		}
-		return err == nil || t.Err() != nil
+	stays := func(d kv.ReplicaDescriptor) bool {
+		return d.NodeID != s.cfg.NodeID && !(*clusterView)(s).Offline(d.StoreID) && !s.liveness.Record(d.NodeID).Draining
 	}
-	if to := s.StoreOf(r.RangeID()).Successor(r.RangeID()); to == 0 || !give(to) {
-		s.others(r, func(d kv.ReplicaDescriptor) bool { return give(d.StoreID) })
-	}
-}
-
-// others calls fn for each replica on another node that is live and not draining, until it returns
-// true. It skips offline stores.
-func (s *Server) others(r *replica.Replica, fn func(d kv.ReplicaDescriptor) bool) {
-	for _, d := range r.Desc().Replicas {
-		if known, ok := s.stores.known[d.StoreID]; ok && isOffline(known.StoreDescriptor) {
-			continue
-		}
-		stays := d.NodeID != s.cfg.NodeID && (*transport)(s).Live(d.NodeID) && !s.liveness.Record(d.NodeID).Draining
-		if stays && fn(d) {
-			return
-		}
+	if st := s.onlineStore(r.Self().StoreID); st != nil && st.GiveLease(t, r, stays) {
+		s.env.Probe(rules.DrainTransferredLease)
 	}
 }
 

@@ -12,6 +12,11 @@ import (
 // Gateways implements conn.Topology. It reads the records, because gossip may lack a node
 // that has just joined.
 func (s *topology) Gateways(t env.Task) (all []conn.Gateway, err error) {
+	if epoch, _ := s.liveness.Self(); epoch == 0 { // a node serves before its first heartbeat, and must list itself
+		if err := s.liveness.Heartbeat(t); err != nil {
+			return nil, err
+		}
+	}
 	if err := s.liveness.ReadAll(t); err != nil {
 		return nil, err
 	}

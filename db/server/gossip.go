@@ -38,9 +38,6 @@ func (s *Server) startGossip() {
 			return
 		}
 		s.stores.learn(d, x.Version, s.env.Mono())
-		if isOffline(d) {
-			s.eachStore(func(st *store.Store) { st.PeerFailed(d.StoreID) })
-		}
 	})
 	s.gossip.OnChange(gossip.SentinelKey, s.learnFirst)
 	s.gossip.OnChange(gossip.PlacementKey, s.learnPlacement)

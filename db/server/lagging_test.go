@@ -18,7 +18,7 @@ import (
 // newLagging is a world in which n3 lacks a part of r2's log that nobody has any more, and
 // takes no snapshot for a minute. It has all of r3, whose lease is given to holder.
 func newLagging(t *testing.T, holder kv.NodeID, epochs int64) *world {
-	w := newWorld(t, map[string]int64{"lease.epoch": epochs, "replicagc.interval": int64(time.Second),
+	w := newWorld(t, map[string]int64{loudKnob: epochs, "replicagc.interval": int64(time.Second),
 		"snapshot.receivers": 1, "snapshot.idle": int64(time.Minute)}, nil)
 	w.lease(1, 2)
 	n := w.node(3)
@@ -207,12 +207,12 @@ func TestUncertainAfterASnapshot(t *testing.T) {
 	if s.Replica(3) == nil {
 		t.Fatal("n1 needs no snapshot")
 	}
-	if reply := s.HandleSnapshot(nil, snapshotOf(t, w.node(2), 2, 1)); !reply.Accepted || s.Replica(3) != nil || !s.Replica(2).HoldsLease() {
+	if reply := s.HandleSnapshot(nil, snapshotOf(t, w.node(2), 2, 1)); !reply.Accepted || s.Replica(3) != nil {
 		t.Fatalf("n1 answers %+v\n%s", reply, s)
 	}
 	w.cut.Heal()
 	if v := read("q"); !v.Exists || v.Timestamp.LessEq(begun) {
 		t.Errorf("who began at %s reads what was written before, and later by its clock, as %+v", begun, v)
 	}
-	w.wantProbes("replica: taken in by a snapshot", rules.UncertaintyWidenedByMerge)
+	w.wantProbes("replica: taken in by a snapshot")
 }

@@ -18,7 +18,7 @@ import (
 // and where its ranges begin by then.
 func parted(t *testing.T, minBytes int64) (*world, func() string) {
 	t.Helper()
-	w := newWorld(t, map[string]int64{"lease.epoch": 1, "raft.quiesce.ticks": 6, "range.split.interval": int64(time.Minute), "range.min.bytes": minBytes}, nil)
+	w := newWorld(t, map[string]int64{loudKnob: 1, "raft.quiesce.ticks": 6, "range.split.interval": int64(time.Minute), "range.min.bytes": minBytes}, nil)
 	w.run(4 * time.Minute)
 	begin := func() string {
 		var all []string

@@ -4,8 +4,10 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/db/hlc"
+	"simulacrum/db/internal/support"
 	"simulacrum/db/kv"
-	"simulacrum/db/replica"
+	"simulacrum/db/rules"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
 )
@@ -23,161 +25,179 @@ func (w *world) ask(key string) {
 	w.until(time.Minute, "n5 gets no answer", func() bool { return done })
 }
 
-// Where nobody asks for anything, nothing is written, and the lease lasts all the same.
-// Only what liveness needs is prolonged by itself.
-func TestIdleEpochLeaseCostsNothing(t *testing.T) {
-	w := newWorld(t, map[string]int64{"lease.epoch": 1, "raft.quiesce.ticks": 6}, nil)
+// isolate cuts a node from all others.
+func (w *world) isolate(id kv.NodeID) {
+	for _, n := range w.nodes {
+		if n.id != id {
+			w.net.Cut([]string{endpoint(id)}, []string{endpoint(n.id)}, network.Drop)
+			w.net.Cut([]string{endpoint(n.id)}, []string{endpoint(id)}, network.Drop)
+		}
+	}
+}
+
+// untilTakenOver runs until n2 or n3 holds the lease of r2, which it returns. It fails the test if n1 still
+// holds its own then.
+func (w *world) untilTakenOver() (next kv.Lease) {
+	w.tb.Helper()
+	w.until(time.Minute, "nobody takes the lease", func() bool {
+		for _, n := range w.nodes[1:replicas] {
+			if n.server != nil && n.server.Replica(2).HoldsLease() {
+				next = n.server.Replica(2).State().Lease
+			}
+		}
+		return next.Sequence != 0
+	})
+	if old := w.node(1).server; old != nil && old.Replica(2).HoldsLease() {
+		w.tb.Fatalf("n1 still serves under %s", next)
+	}
+	return next
+}
+
+func TestIdleRangeKeepsItsLeaseWithoutWrites(t *testing.T) {
+	w := newFailoverWorld(t)
 	w.run(10 * time.Second)
-	index := func(id kv.RangeID) uint64 { return w.node(1).server.Store().Replica(id).State().AppliedIndex }
-	before := []uint64{index(1), index(2), index(3)}
+	r := w.node(1).server.Replica(2)
+	before := r.State().AppliedIndex
 	w.run(2 * time.Minute)
-	for id := kv.RangeID(2); id <= 3; id++ {
-		_, r := w.replica(id)
-		if r == nil || !r.Quiesced() || index(id) != before[id-1] {
-			t.Errorf("r%d has gone from index %d to %d: %v", id, before[id-1], index(id), r)
-		}
-	}
-	if l := w.node(1).server.Store().Replica(1).State().Lease; l.Epoch != 0 || index(1) == before[0] {
-		t.Errorf("r1 holds the records, and has %s", l)
+	if !r.Quiesced() || !r.HoldsLease() || r.State().AppliedIndex != before {
+		t.Errorf("r2 has gone from index %d to %d: %v", before, r.State().AppliedIndex, r)
 	}
 }
 
-// Who takes a lease from a node that died begins above the record by which the epoch of that
-// node was ended.
-func TestEpochEndsBeforeTakeover(t *testing.T) {
-	w := newWorld(t, loud, nil)
-	old := w.node(1).server.Store().Replica(2).State().Lease
-	w.node(1).kill()
-	w.ask("a")
-	n, r := w.replica(2)
-	l, seen := r.State().Lease, n.server.liveness.Record(1)
-	if l.Sequence == old.Sequence || seen.Epoch <= old.Epoch || !seen.Version.Less(l.Start) {
-		t.Errorf("%s follows %s, and the record is %s of %s", l, old, &seen.Record, seen.Version)
+// The holder's clock is behind, so it must stop a maximum offset before its support ends.
+func TestLeaseEndsBeforeTakeoverByAnyClock(t *testing.T) {
+	const ahead = 190 * time.Millisecond
+	w := newWorld(t, defaultTimers, map[kv.NodeID]time.Duration{1: -ahead, 2: ahead, 3: ahead})
+	w.run(5 * time.Second)
+	w.isolate(1)
+	w.untilTakenOver()
+}
+
+// n2 forgets its binding, and n3 has not supported n1 for a while.
+func TestPromiseSurvivesRestart(t *testing.T) {
+	w := newWorld(t, map[string]int64{loudKnob: 1, "lease.duration": int64(8 * time.Second), "clock.bound": int64(time.Second)}, nil)
+	w.net.Cut([]string{"n1"}, []string{"n3"}, network.Drop)
+	w.run(15 * time.Second)
+	w.isolate(1)
+	w.node(2).kill()
+	w.node(2).boot()
+	w.untilTakenOver()
+}
+
+func TestBoundFollowerWithholdsItsVote(t *testing.T) {
+	w := newFailoverWorld(t)
+	before := w.node(1).server.Replica(2).State().Lease
+	w.net.Cut([]string{"n1"}, []string{"n3"}, network.Drop)
+	w.run(20 * time.Second)
+	if r := w.node(1).server.Replica(2); !r.HoldsLease() || r.State().Lease.Sequence != before.Sequence {
+		t.Errorf("n1 has lost %s although n2 supports it", before)
 	}
 }
 
-// A node whose heartbeats have stopped serves nothing from the maximum clock offset before
-// its epoch expires. Nobody else may serve before that has passed, and by his clock it may
-// be later by the maximum offset. A request has it try again at once.
-func TestStasisOfEpochs(t *testing.T) {
-	w := newWorld(t, loud, map[kv.NodeID]time.Duration{1: -200 * time.Millisecond, 2: 200 * time.Millisecond})
-	own, other := w.node(1).server.Store().Replica(2), w.node(2).server.Store().Replica(2)
-	w.node(1).server.liveness.Stop()
-	stasis := time.Duration(0)
-	status := func(n *node, r *replica.Replica) replica.LeaseStatus { return r.LeaseStatus(n.server.clock.Present()) }
-	for status(w.node(2), other) != replica.LeaseLapsed {
-		switch s := status(w.node(1), own); s {
-		case replica.LeaseValid:
-			if stasis > 0 {
-				t.Fatal("valid after stasis, and no heartbeat")
-			}
-		case replica.LeaseStasis:
-			stasis += 10 * time.Millisecond
-		default:
-			t.Fatalf("the own lease is %s", s)
-		}
-		if w.run(10 * time.Millisecond); w.sim.Now().Seconds() > 100 {
-			t.Fatal("the lease does not lapse")
-		}
-	}
-	if status(w.node(1), own) == replica.LeaseValid || stasis < 50*time.Millisecond || stasis > maxOffset+50*time.Millisecond {
-		t.Errorf("it is %s when it has lapsed, after %s of stasis", status(w.node(1), own), stasis)
-	}
-	w.ask("a")
-	if s := status(w.node(1), own); s != replica.LeaseValid || own.State().Lease.Sequence != other.State().Lease.Sequence {
-		t.Errorf("asked again, it is %s", s)
-	}
-}
-
-// A node that was restarted holds an epoch that it never held before, and takes no lease of
-// an earlier one for its own.
-func TestRestartEndsEpoch(t *testing.T) {
-	w := newWorld(t, loud, nil)
+func TestNextLeaseStartsAboveFutureReads(t *testing.T) {
+	w := newFailoverWorld(t)
+	w.run(5 * time.Second)
+	w.isolate(1)
 	n := w.node(1)
-	old := n.server.Store().Replica(2).State().Lease
-	n.kill()
-	n.boot()
-	w.until(20*time.Second, "n1 does not start", func() bool { return n.server != nil })
-	r := n.server.Store().Replica(2)
-	w.until(20*time.Second, "the lease is not over", func() bool {
-		if r.HoldsLease() && r.State().Lease.Sequence == old.Sequence {
-			t.Fatalf("n1 takes %s for its own again", old)
-		}
-		return r.LeaseStatus(n.server.clock.Present()) == replica.LeaseExpired || r.State().Lease.Sequence > old.Sequence
-	})
-	w.ask("a")
-	seen := n.server.liveness.Record(1)
-	if _, r := w.replica(2); r == nil || r.State().Lease.Sequence == old.Sequence || seen.Epoch != old.Epoch+1 {
-		t.Errorf("after the restart: %v, the record is %s", r, &seen.Record)
-	}
-}
-
-// What stands beyond the end of a lease is served only when a heartbeat has moved the end.
-func TestLeaseCoversWhatIsServed(t *testing.T) {
-	w := newWorld(t, loud, nil)
-	n := w.node(1)
-	n.server.liveness.Stop()
-	_, end := n.server.liveness.Self()
-	ahead := end.Add(-maxOffset - 100*time.Millisecond)
-	w.until(20*time.Second, "the end does not come", func() bool { return ahead.Less(n.server.clock.Present()) })
-	r := n.server.Store().Replica(2)
-	if !r.HoldsLease() {
-		t.Fatal("it is too late")
-	}
-	done := false
-	n.proc.Go("future", func(task env.Task) {
-		at := end.Add(-maxOffset)
-		br := r.Send(task, &kv.BatchRequest{Header: kv.Header{RangeID: 2, Timestamp: at}, Requests: []kv.Request{&kv.GetRequest{Key: dialogueKey("a")}}})
-		if _, now := n.server.liveness.Self(); br.Err != nil || !end.Less(now) {
-			t.Errorf("served at %s: %v; the epoch ended at %s and ends at %s", at, br.Err, end, now)
-		}
-		done = true
-	})
-	w.until(20*time.Second, "it is not served", func() bool { return done })
-}
-
-// A range whose lease is with a node that leads no more, since it is cut off from the others that
-// vote, or that leads and cannot have a lease, since it is cut off from the records, is served
-// again long before the connections are mended. All nodes live, and each answers some others.
-func TestLeaseAndLeadershipMeet(t *testing.T) {
-	for _, test := range []struct {
-		name string
-		from []string // what n1 is cut off from
-	}{{"from its range", []string{"n4", "n5"}}, {"from the records", []string{"n3"}}} {
-		t.Run(test.name, func(t *testing.T) {
-			w := newWorld(t, loud, nil)
-			moved := false
-			w.node(1).server.env.Go("test", func(task env.Task) {
-				q := &kv.AdminChangeReplicasRequest{Key: dialogueKey("a"), LeaseTo: 1}
-				for n := kv.NodeID(2); n <= 5; n++ {
-					to := kv.RoleVoter
-					if n < 4 {
-						to = kv.RoleNone
-					}
-					q.Changes = append(q.Changes, kv.ReplicaChange{NodeID: n, StoreID: kv.StoreID(n), To: to})
-				}
-				if _, err := w.node(1).db.Batch(task, kv.Header{}, q); err != nil {
-					t.Error(err)
-				}
-				moved = true
-			})
-			w.until(time.Minute, "the replicas do not move", func() bool { return moved })
-			if n, r := w.replica(2); n != w.node(1) || len(r.Desc().Replicas) != 3 {
-				t.Fatalf("%v has the lease of %s", n.id, r)
+	var served hlc.Timestamp
+	for ahead := time.Duration(0); ahead < 4*time.Second; ahead += 100 * time.Millisecond {
+		n.proc.Go("future read", func(task env.Task) {
+			at := n.server.clock.Present().Add(ahead)
+			ba := &kv.BatchRequest{Header: kv.Header{RangeID: 2, Timestamp: at}, Requests: []kv.Request{&kv.GetRequest{Key: dialogueKey("a")}}}
+			if n.server.Replica(2).Send(task, ba).Err == nil {
+				served = served.Forward(at)
 			}
-			w.net.Cut([]string{"n1"}, test.from, network.Drop)
-			w.net.Cut(test.from, []string{"n1"}, network.Drop)
-			w.run(12 * time.Second) // what held before has run out
-			began := w.sim.Now()
-			served := false
-			w.node(5).server.env.Go("test", func(task env.Task) {
-				for !served {
-					_, err := w.node(5).db.Get(task, dialogueKey("a"))
-					served = err == nil
-				}
-			})
-			w.until(12*time.Second, "the range is not served", func() bool { return served })
-			t.Logf("served after %s", time.Duration(w.sim.Now()-began))
 		})
+	}
+	if next := w.untilTakenOver(); served.IsEmpty() || !served.Less(next.Start) {
+		t.Errorf("n1 has served a read at %s, and the next lease is %s", served, next)
+	}
+}
+
+func TestRestartedHolderTakesNewLease(t *testing.T) {
+	w := newFailoverWorld(t)
+	old := w.node(1).server.Replica(2).State().Lease
+	w.node(1).kill()
+	w.node(1).boot()
+	w.ask("a")
+	if _, r := w.replica(2); r == nil || r.State().Lease.Sequence == old.Sequence {
+		t.Errorf("after the restart: %v", r)
+	}
+}
+
+// readAhead has n1 serve a read of a key in the future, and returns its timestamp.
+func (w *world) readAhead(key string) hlc.Timestamp {
+	n := w.node(1)
+	at, done := n.server.clock.Present().Add(n.server.clock.MaxOffset()), false
+	n.proc.Go("future read", func(task env.Task) {
+		ba := &kv.BatchRequest{Header: kv.Header{RangeID: 2, Timestamp: at}, Requests: []kv.Request{&kv.GetRequest{Key: dialogueKey(key)}}}
+		done = n.server.Replica(2).Send(task, ba).Err == nil
+	})
+	w.until(time.Second, "the read is not served", func() bool { return done })
+	return at
+}
+
+func TestLeaderThatResignsStopsAndOutwaitsItsReads(t *testing.T) {
+	w := newFailoverWorld(t)
+	w.run(5 * time.Second)
+	served, r := w.readAhead("a"), w.node(1).server.Replica(2)
+	w.node(1).proc.Go("resign", func(env.Task) {
+		if to, _ := r.Desc().Replica(2); !r.Resign(to) || r.HoldsLease() {
+			t.Error("n1 has not stopped serving")
+		}
+	})
+	if next := w.untilTakenOver(); !served.Less(next.Start) {
+		t.Errorf("n1 has served a read at %s, and the next lease is %s", served, next)
+	}
+}
+
+func TestRightSideOfSplitOutlastsFutureReads(t *testing.T) {
+	w := newFailoverWorld(t)
+	w.run(5 * time.Second)
+	served := w.readAhead("g")
+	w.until(time.Minute, "r2 does not split", w.sendAt(1, &kv.AdminSplitRequest{Key: dialogueKey("a"), SplitKey: dialogueKey("f")}).Ready)
+	if l := w.node(1).server.Replica(4).State().Lease; !served.Less(l.Expiration) {
+		t.Errorf("n1 has served a read at %s, and others may replace %s from %s on", served, l, l.Expiration)
+	}
+}
+
+func TestLeaseIsRevokedBeforeItsTransferCommits(t *testing.T) {
+	w := newFailoverWorld(t)
+	w.run(5 * time.Second)
+	w.isolate(1)
+	w.sendAt(1, &kv.TransferLeaseRequest{Key: dialogueKey("a"), Target: 2})
+	if w.run(100 * time.Millisecond); w.node(1).server.Replica(2).HoldsLease() {
+		t.Error("n1 serves although n2 may have the lease")
+	}
+}
+
+// The heartbeats of the next epochs reach n1 before any Raft message.
+func TestPromiseOfLaterEpochDoesNotCount(t *testing.T) {
+	w := newFailoverWorld(t)
+	w.run(5 * time.Second)
+	st := w.node(1).server.Store()
+	w.node(1).proc.Go("heartbeats", func(env.Task) {
+		for id := kv.StoreID(2); id <= replicas; id++ {
+			later := st.Support().From(id)
+			later.Epoch++
+			st.Support().Receive(kv.NodeID(id), &support.Heartbeat{From: id, To: 1, Promise: later})
+		}
+		if st.Replica(2).HoldsLease() {
+			t.Error("n1 serves although its followers may have voted")
+		}
+	})
+	w.run(time.Millisecond)
+}
+
+func TestClockStaysAboveAnEndedPromise(t *testing.T) {
+	w := newFailoverWorld(t)
+	w.run(5 * time.Second)
+	w.isolate(2)
+	w.run(time.Second)
+	n := w.node(2)
+	promise := n.server.Store().Support().For(1)
+	w.until(time.Minute, "the promise does not end", func() bool { return w.sim.ProbeCount(rules.SupportEnded) >= 4 })
+	if n.machine.Clock().Step(-time.Second); !promise.Until.Less(n.server.clock.Present()) {
+		t.Errorf("the clock is back at %s, within the promise until %s", n.server.clock.Present(), promise.Until)
 	}
 }

@@ -4,21 +4,16 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/liveness"
-	"simulacrum/db/store"
 	"simulacrum/sim/env"
 )
 
-// startLiveness starts the node's heartbeats and the checks of its stores. It does not wait for the
-// first heartbeat, because the liveness range may need this node.
+// startLiveness starts the node's heartbeats. It does not wait for the first one,
+// because the liveness range may need this node.
 func (s *Server) startLiveness() {
 	s.liveness = liveness.New(liveness.Config{
 		Env: s.env, Clock: s.clock, DB: s.db, NodeID: s.cfg.NodeID, Gossip: s.gossip, Decommissioned: s.decommissioned,
-		ClockBound: func() hlc.Timestamp { return s.clockBound }, Deaf: s.rpc.Deaf,
 	})
-	s.eachStore(func(st *store.Store) { st.SetEpochs(s.liveness) })
-	s.liveness.OnLive(func(n kv.NodeID) { s.eachStore(func(st *store.Store) { st.WakeFor(n) }) })
 	s.liveness.Start()
-	s.env.Go("server: store health", s.watchStores)
 }
 
 // epochs is a server in its role as lease.Epochs.

@@ -16,7 +16,7 @@ import (
 )
 
 // loud has the nodes of a world go on spreading news.
-var loud = map[string]int64{"lease.epoch": 1}
+var loud = map[string]int64{loudKnob: 1}
 
 // Nodes that were told of n1 and n2 alone know all others soon, and what their stores hold.
 func TestPeersAreLearned(t *testing.T) {
@@ -51,7 +51,7 @@ func TestPeersAreLearned(t *testing.T) {
 // A node that begins while another has been silent for long knows the other's store, and where it
 // stood.
 func TestSilentStoreIsKnown(t *testing.T) {
-	w := newWorld(t, map[string]int64{"lease.epoch": 1, "gossip.node_ttl": int64(20 * time.Second)}, nil)
+	w := newWorld(t, map[string]int64{loudKnob: 1, "gossip.node_ttl": int64(20 * time.Second)}, nil)
 	w.run(15 * time.Second)
 	w.node(5).kill()
 	w.run(30 * time.Second)
@@ -152,7 +152,7 @@ func TestLive(t *testing.T) {
 // Where the first range is is told also if nobody uses it: its lease, which says who may tell,
 // is taken for that.
 func TestIdleFirstRangeIsTold(t *testing.T) {
-	w := newWorld(t, map[string]int64{"lease.epoch": 1, "lease.duration": int64(3 * time.Second), "raft.quiesce.ticks": 6}, nil)
+	w := newWorld(t, map[string]int64{loudKnob: 1, "lease.duration": int64(3 * time.Second), "raft.quiesce.ticks": 6}, nil)
 	s := w.node(1).server
 	s.env.Go("test", func(task env.Task) {
 		records := keys.NodeLivenessSpan().Key

@@ -87,25 +87,15 @@ func TestRejectedCommitResolvesNoIntents(t *testing.T) {
 	}
 }
 
-// n1 serves a read in the future and transfers the lease to n2, whose liveness expires before the
-// read's timestamp. The next lease then starts below the read.
-func TestFutureReadSurvivesTransferAndExpiry(t *testing.T) {
-	w := newWorld(t, map[string]int64{"lease.epoch": 1}, nil)
-	n1, n2, key := w.node(1), w.node(2), dialogueKey("a")
-	n2.server.liveness.Stop()
-	_, expiration := n2.server.liveness.Self()
-	w.run(time.Duration(expiration.Wall-n1.server.clock.Now().Wall) - 50*time.Millisecond)
-
-	readTS := n1.server.clock.Now().Add(maxOffset)
-	n1.mustSend(kv.Header{Timestamp: readTS}, &kv.GetRequest{Key: key})
-	n2.kill() // before the transfer, so that n1 stays the Raft leader
-	n1.mustSend(kv.Header{}, &kv.TransferLeaseRequest{Key: key, Target: 2})
-	w.run(50 * time.Millisecond)
-	written := n1.mustSend(kv.Header{}, &kv.PutRequest{Key: key, Value: []byte("v")}).Timestamp
-	if _, r := w.replica(2); readTS.LessEq(r.State().Lease.Start) {
-		t.Fatalf("the takeover was too slow: %s starts above the read at %s", r.State().Lease, readTS)
-	}
-	if written.LessEq(readTS) {
+// n1 serves a read in the future and transfers the lease to n2, which resigns. The next lease starts below the read.
+func TestFutureReadSurvivesTransferAndResignation(t *testing.T) {
+	w := newFailoverWorld(t)
+	readTS, key := w.readAhead("a"), dialogueKey("a")
+	w.node(1).mustSend(kv.Header{}, &kv.TransferLeaseRequest{Key: key, Target: 2})
+	second := w.node(2).server.Replica(2)
+	w.until(time.Second, "n2 does not lead", second.IsLeader)
+	w.node(2).proc.Go("resign", func(env.Task) { second.Resign(second.Desc().Replicas[2]) })
+	if written := w.node(3).mustSend(kv.Header{}, &kv.PutRequest{Key: key, Value: []byte("v")}).Timestamp; written.LessEq(readTS) {
 		t.Errorf("wrote at %s, but the key was read as absent at %s", written, readTS)
 	}
 }

@@ -75,12 +75,7 @@ func (d *dialogue) leases(names []string) {
 			}
 			r := n.server.Store().Replica(rangeID(name))
 			l := r.State().Lease
-			s := "an expiration"
-			if l.Epoch > 0 {
-				seen := n.server.liveness.Record(l.Replica.NodeID)
-				s = fmt.Sprintf("epoch %d, where the record of n%d says %d", l.Epoch, l.Replica.NodeID, seen.Epoch)
-			}
-			d.say("  n%d  %s: lease %d of n%d, with %s: %s", n.id, name, l.Sequence, l.Replica.NodeID, s, r.LeaseStatus(n.server.clock.Present()))
+			d.say("  n%d  %s: lease %d of n%d: %s", n.id, name, l.Sequence, l.Replica.NodeID, r.LeaseStatus(n.server.clock.Present()))
 		}
 	}
 }

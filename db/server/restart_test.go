@@ -29,22 +29,3 @@ func TestOldLeaseUnusableAfterClockSetBack(t *testing.T) {
 	}
 	w.wantProbes(rules.WaitedForClockBound)
 }
-
-// A node that dies just after it has retaken its lease must not make the others wait for a whole new one.
-func TestCrashLoopDoesNotKeepLeases(t *testing.T) {
-	const lease = 20 * time.Second
-	w := newWorld(t, map[string]int64{"lease.epoch": 0, "lease.duration": int64(lease)}, nil)
-	n := w.node(1)
-	w.writeWithin(failoverLimit, 5, "a")
-	old := n.server.Store().Replica(2).State().Lease
-	n.kill()
-	w.run(time.Duration(old.Expiration.Wall-w.node(5).proc.Wall()) - lease/2)
-	n.boot()
-	w.writeWithin(lease/2, 5, "a")
-	if got := n.server.Store().Replica(2).State().Lease; got.Replica.NodeID != 1 || got.Sequence == old.Sequence {
-		t.Fatalf("the lease is %s, want a new one of n1", got)
-	}
-	n.kill()
-	w.writeWithin(lease*3/4, 5, "a")
-	w.wantProbes(rules.ShortLeaseAfterRestart)
-}

@@ -203,7 +203,7 @@ func (g *rollbackGuard) whenChecked(n kv.NodeID, address string, fn func()) {
 		switch r, err := g.recall(t, g.s.rpc, address); {
 		case g.s.closing:
 			return
-		case errors.Is(err, rpc.ErrUnknownKind): // its build or its knobs keep no positions
+		case errors.Is(err, rpc.ErrUnknownKind): // its knobs keep no positions
 			p.checked = true
 		case err == nil:
 			if err := g.check(r); err != nil {

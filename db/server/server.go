@@ -52,8 +52,6 @@ type Config struct {
 	// nil on real nodes.
 	RaftInterceptors  replica.Interceptors
 	InterceptAttempts kvclient.Interceptor
-	// ObserveBatches lets a simulator see how long batches wait. It is nil on real nodes.
-	ObserveBatches kvclient.BatchObserver
 	// NewBoundaryFilter lets a simulator give each engine a filter. It is nil on real nodes.
 	NewBoundaryFilter func() storage.BoundaryFilter
 	// Decommissioned is called when the node has found that it does not belong to the
@@ -91,6 +89,7 @@ type Config struct {
 
 // Server is one incarnation of a node.
 type Server struct {
+	bulky     []bulkyRange
 	env       env.Env
 	cfg       Config
 	clock     *hlc.Clock
@@ -168,7 +167,7 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 	}
 	batches := kvclient.NewTransport(e, s.rpc, cfg.NodeID, kv.SenderFunc(s.send), s.peers.address)
 	s.router = kvclient.NewRouter(e, regional{batches, s}, kvclient.Config{
-		Self: cfg.NodeID, FirstRange: s.firstRange, Clock: s.clock, Intercept: cfg.InterceptAttempts, Observe: cfg.ObserveBatches,
+		Self: cfg.NodeID, FirstRange: s.firstRange, Clock: s.clock, Intercept: cfg.InterceptAttempts,
 		Ahead:       func(k keys.Key) bool { return s.wanted != nil && s.wanted.Ahead(k) },
 		Nodes:       func() []kv.NodeID { return s.peers.ids },
 		WatchLeases: true,

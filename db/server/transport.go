@@ -50,7 +50,7 @@ func (tr *transport) SendRaft(to kv.NodeID, b *store.RaftBatch) {
 			var part *store.RaftBatch
 			part, rest = cutRaftBatch(rest)
 			part = tr.sendUrgent(address, part)
-			if len(part.Messages) > 0 {
+			if len(part.Messages)+len(part.Heartbeats) > 0 {
 				tr.rollback.announce(to, address)
 				tr.rpc.Send(address, raftKind, part)
 			}

@@ -1,9 +1,12 @@
 package server
 
 import (
+	"slices"
+
 	"go.etcd.io/raft/v3/raftpb"
 
 	"simulacrum/db/keys"
+	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 	"simulacrum/db/rpc"
 	"simulacrum/db/rules"
@@ -31,17 +34,20 @@ func cutRaftBatch(b *store.RaftBatch) (first, rest *store.RaftBatch) {
 // backlog, and returns the others. Without a backlog the batch stays whole, which saves messages.
 func (tr *transport) sendUrgent(address string, b *store.RaftBatch) (rest *store.RaftBatch) {
 	if !tr.rpc.Backlogged(address, rpc.Raft) || !tr.rpc.Healthy(address) {
+		tr.bulky = slices.DeleteFunc(tr.bulky, func(x bulkyRange) bool { return x.address == address })
+		tr.noteBulky(address, b)
 		return b
 	}
-	urgent, rest := &store.RaftBatch{From: b.From}, &store.RaftBatch{From: b.From}
+	tr.noteBulky(address, b)
+	urgent, rest := &store.RaftBatch{From: b.From, Heartbeats: b.Heartbeats}, &store.RaftBatch{From: b.From}
 	for i := range b.Messages {
-		if m := &b.Messages[i]; tr.isUrgent(m) {
+		if m := &b.Messages[i]; tr.isUrgent(m) || tr.passesBulk(address, m) {
 			urgent.Messages = append(urgent.Messages, *m)
 		} else {
 			rest.Messages = append(rest.Messages, *m)
 		}
 	}
-	if len(urgent.Messages) > 0 {
+	if len(urgent.Messages)+len(urgent.Heartbeats) > 0 {
 		tr.env.Probe(rules.RaftBacklogBypassed)
 		if tr.rollback != nil { // a position must arrive before the votes that it covers
 			tr.rpc.SendUrgent(address, positionKind, tr.rollback.position())
@@ -64,4 +70,32 @@ func (tr *transport) isUrgent(m *replica.Message) bool {
 	// A range that also has user data may be the cause of the backlog.
 	desc := r.Desc()
 	return !keys.ClientStart.Less(desc.EndKey) && desc.StartKey.Less(keys.NodeLivenessSpan().EndKey)
+}
+
+// backlogged reports whether Raft entries, snapshots or batches wait for the link to a node.
+func (tr *transport) backlogged(n kv.NodeID) bool {
+	address := tr.peers.address(n)
+	return tr.rpc.Backlogged(address, rpc.Raft) || tr.rpc.Backlogged(address, rpc.Default)
+}
+
+// bulkyRange is a range with a large entry in the backlog of the Raft connection to an address.
+type bulkyRange struct {
+	address string
+	id      kv.RangeID
+}
+
+func (tr *transport) noteBulky(address string, b *store.RaftBatch) {
+	for i := range b.Messages {
+		if m := &b.Messages[i]; len(m.Raft.Entries) > 0 && m.Raft.Size() > 2*raftFrameBytes && !slices.Contains(tr.bulky, bulkyRange{address, m.RangeID}) {
+			tr.bulky = append(tr.bulky, bulkyRange{address, m.RangeID})
+		}
+	}
+}
+
+// passesBulk reports whether a small message may overtake the large entries of other ranges. Those of its
+// own range must keep their order, or Raft would send them again.
+func (tr *transport) passesBulk(address string, m *replica.Message) bool {
+	const small = 4 << 10
+	isBlocked := slices.ContainsFunc(tr.bulky, func(x bulkyRange) bool { return x.address == address })
+	return isBlocked && m.Size() <= small && !slices.Contains(tr.bulky, bulkyRange{address, m.RangeID})
 }

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"simulacrum/db/kv"
-	"simulacrum/db/liveness"
 	"simulacrum/db/rpc"
+	"simulacrum/db/rules"
 	"simulacrum/internal/host/soak"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
@@ -60,14 +60,14 @@ func TestBulkTrafficSparesHeartbeats(t *testing.T) {
 		}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			w := newWorld(t, map[string]int64{"lease.epoch": 1, "kvclient.read_attempt": int64(time.Minute)}, nil)
+			w := newWorld(t, map[string]int64{loudKnob: 1, "lease.duration": int64(time.Second), "kvclient.read_attempt": int64(time.Minute)}, nil)
 			w.lease(1, 1)
 			w.lease(3, 1)
 			putMany(w, 1, 64, 16<<10)
 			all := []string{"n1", "n2", "n3", "n4", "n5"}
 			w.net.Degrade(all, all, network.LinkFault{Bandwidth: test.bandwidth})
 			state := func() string {
-				s := fmt.Sprintf("%d failed heartbeats, %d ping time-outs, terms", w.sim.ProbeCount(liveness.ProbeHeartbeatFailed), w.sim.ProbeCount(rpc.ProbePingTimeout))
+				s := fmt.Sprintf("%d ended promises, %d ping time-outs, terms", w.sim.ProbeCount(rules.SupportEnded), w.sim.ProbeCount(rpc.ProbePingTimeout))
 				for _, d := range w.descs {
 					s += fmt.Sprint(" ", w.node(2).server.Replica(d.RangeID).State().AppliedTerm)
 				}

@@ -2,7 +2,6 @@ package server
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -135,8 +134,6 @@ func (s *Server) VersionsOf(t env.Task, n kv.NodeID) (*Versions, error) {
 func (s *Server) callVersion(t env.Task, q *Versions) (*Versions, error) {
 	m, err := (*transport)(s).call(t, q.Node, versionKind, q, versionTimeout)
 	switch reply, _ := m.(*Versions); {
-	case errors.Is(err, rpc.ErrUnknownKind): // version 1 predates this call
-		return &Versions{q.Node, version.V1, version.V1}, nil
 	case err != nil:
 		return nil, err
 	case reply.Node != q.Node:

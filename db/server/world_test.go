@@ -77,6 +77,9 @@ const (
 	replicas = 3 // of each range, on the first nodes
 )
 
+// loudKnob is no knob of the database. A world with it keeps its gossip and its liveness heartbeats.
+const loudKnob = "loud"
+
 func newWorld(tb testing.TB, knobs map[string]int64, offsets map[kv.NodeID]time.Duration) *world {
 	return newWorldOf(tb, 1, knobs, offsets)
 }
@@ -85,11 +88,12 @@ func newWorld(tb testing.TB, knobs map[string]int64, offsets map[kv.NodeID]time.
 func newWorldOf(tb testing.TB, seed uint64, knobs map[string]int64, offsets map[kv.NodeID]time.Duration) *world {
 	all := map[string]int64{
 		// Leases neither end nor are handed about by themselves.
-		"lease.duration": int64(20 * time.Second), "raft.quiesce.ticks": 1 << 30, "lease.epoch": 0, "allocator.interval": 0, "replicagc.interval": 0, "consistency.interval": 0,
+		"lease.duration": int64(20 * time.Second), "raft.quiesce.ticks": 1 << 30, "allocator.interval": 0, "replicagc.interval": 0, "consistency.interval": 0,
 	}
 	for k, v := range knobs {
 		all[k] = v
 	}
+	delete(all, loudKnob)
 	w := &world{tb: tb, sim: sim.New(sim.Config{Seed: seed, Epoch: 1000e9, Knobs: all})}
 	tb.Cleanup(w.sim.Close)
 	w.net = network.New(w.sim, network.Config{Decode: true, FarRTT: 20 * time.Millisecond, Routes: []network.Route{{A: "none", B: "none"}}})
@@ -116,7 +120,7 @@ func newWorldOf(tb testing.TB, seed uint64, knobs map[string]int64, offsets map[
 		w.lease(kv.RangeID(i+1), at)
 	}
 	w.introduce()
-	if knobs["lease.epoch"] == 0 {
+	if knobs[loudKnob] == 0 {
 		w.quiet = true
 		for _, n := range w.nodes {
 			n.hush()

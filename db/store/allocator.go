@@ -25,6 +25,7 @@ import (
 // What they do is done by requests that the range's leaseholder serves under its own
 // conditions: if the range is not any more what the decision was made by, they are refused.
 type allocator struct {
+	isSlow   func(kv.StoreID) bool // may be nil
 	p        env.Process
 	clock    *hlc.Clock
 	store    kv.StoreID
@@ -105,6 +106,7 @@ func (a *allocator) init(s *Store) {
 		interval = 0
 	}
 	a.p, a.clock, a.store, a.world, a.ranges = p, s.cfg.Clock, s.cfg.StoreID, s.cfg.Cluster, (*placedReplicas)(s)
+	a.isSlow = func(id kv.StoreID) bool { return s.support.Slow(id) }
 	a.observer, _ = s.cfg.Observer.(MoveObserver)
 	a.changeObserver, _ = s.cfg.Observer.(ChangeObserver)
 	a.sizes = func(c *placement.Config) { c.MinBytes, c.MaxBytes = p.Knob(&knobRangeMin), p.Knob(&knobRangeMax) }
@@ -120,7 +122,6 @@ func (a *allocator) begin(host queueHost, interval time.Duration) {
 	a.replicas.init(a.p, host, "store: replicate queue", interval, replicatePatience, &replicateWork{allocator: a, halfDone: map[kv.RangeID]sighting{}})
 	a.replicas.width, a.replicas.urgent = int(a.p.Knob(&knobRepairs)), urgency(placement.Rebalance)+1
 	a.leases.init(a.p, host, "store: lease queue", interval, leasePatience, &leaseWork{a})
-	a.leases.width, a.leases.urgent = a.replicas.width, shedUrgency
 	a.events = placementEvents{a: a, host: host}
 }
 
@@ -162,6 +163,7 @@ func (a *allocator) cluster() *placement.Cluster {
 	for i := range stores {
 		s := &stores[i]
 		s.Throttled = slices.ContainsFunc(a.refused, func(r refusal) bool { return r.store == s.ID })
+		s.Slow = a.isSlow != nil && a.isSlow(s.ID)
 		a.addOwn(s)
 		for _, v := range []uint64{uint64(s.ID), uint64(s.Status), uint64(len(s.Locality))} {
 			h = (h ^ v) * prime64
@@ -235,21 +237,6 @@ func (a *allocator) look(id kv.RangeID) (r placement.Range, c *placement.Cluster
 	}
 	a.p.Charge(env.ClassRequest, 1)
 	return r, c
-}
-
-// Successor is the store that should have the lease of a range when this one, which drains, gives
-// it up: by preference, nearness to the requests, and load. It is 0 if that is not known.
-func (s *Store) Successor(id kv.RangeID) kv.StoreID {
-	r, c := s.allocator.look(id)
-	if c == nil {
-		return 0
-	}
-	d := c.Lease(&r, nil)
-	if d.LeaseTo != 0 && len(r.Config.LeasePreferences) > 0 {
-		s.cfg.Env.Probe(rules.DrainUsedPreferences)
-	}
-	c.Apply(&r, d) // for the next ranges, which are asked about at the same moment
-	return d.LeaseTo
 }
 
 // lead takes the lease of a range that nobody holds. It reports whether the store is in

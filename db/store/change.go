@@ -372,10 +372,10 @@ func (c *change) giveLease(t env.Task) error {
 			c.s.cfg.Env.Log("change of r%d: the lease does not go to s%d, which is down: any other may have it", c.desc.RangeID, to)
 			to = 0
 		}
-		for _, d := range c.desc.Replicas {
-			if kv.RoleOf(d.Type) != kv.RoleVoter || to != 0 && to != d.StoreID || !c.s.Live(d.NodeID) {
-				continue
-			}
+		if to == 0 && c.s.GiveLease(t, c.r, anyStore) {
+			return nil
+		}
+		if d, ok := c.desc.Replica(to); ok && kv.RoleOf(d.Type) == kv.RoleVoter && c.s.Live(d.NodeID) {
 			err := c.moveLease(t, d.StoreID)
 			if err == nil {
 				return nil

@@ -69,6 +69,7 @@ func TestBothSidesOfASplitStayClosed(t *testing.T) {
 	past := r.later(-300 * time.Millisecond)
 	r.ok(nil, put("first", "1"))
 	r.divide("m", 8)
+	r.until(time.Second, r.at.store.Replica(8).HoldsLease)
 	for id, k := range map[kv.RangeID]string{1: "a", 8: "n"} {
 		before := r.sim.ProbeCount(replica.ProbeServedClosed)
 		r.answer(r.follower().ask(kv.Header{RangeID: id, Timestamp: past}, get(k)))

@@ -83,33 +83,6 @@ func (s *Store) repair(t env.Task, d *storage.Damage) error {
 	return nil
 }
 
-// shedDamagedLeases starts to move the leases of all damaged replicas. Blocks are repaired one at a time,
-// and the repair of one may need a range that this store cannot serve because of another.
-func (s *Store) shedDamagedLeases() {
-	if len(s.cfg.Engine.Damaged()) == 0 || s.shedding {
-		return
-	}
-	s.shedding = true
-	s.cfg.Env.Go("store: leases of damaged replicas", func(t env.Task) {
-		t.SetDeadline(s.cfg.Env.Mono() + evictPatience)
-		for _, r := range slices.Clone(s.replicas) {
-			if !r.Gone() && !s.stopped && s.overlapsDamage(r.Desc()) {
-				s.shedLease(t, r)
-			}
-		}
-		s.shedding = false
-	})
-}
-
-// shedLease tries to transfer r's lease, if it has one, to another voter.
-func (s *Store) shedLease(t env.Task, r *replica.Replica) {
-	for _, to := range r.Desc().Replicas {
-		if r.HoldsLease() && to.StoreID != s.cfg.StoreID && to.Type == kv.VoterFull && s.Live(to.NodeID) {
-			_, _ = r.TransferLease(t, to.StoreID) // on failure the next voter is tried
-		}
-	}
-}
-
 // evict makes one attempt to have a replica removed from its range.
 func (s *Store) evict(t env.Task, r *replica.Replica) {
 	if r.Gone() || s.stopped {
@@ -117,7 +90,7 @@ func (s *Store) evict(t env.Task, r *replica.Replica) {
 	}
 	defer t.SetDeadline(t.SetDeadline(s.cfg.Env.Mono() + evictPatience))
 	// The lease goes first, because the change reads the descriptor, which may be in the block.
-	s.shedLease(t, r)
+	s.GiveLease(t, r, anyStore)
 	if d, self := r.Desc(), r.Self(); s.canSpare(d, self) {
 		_, err := s.cfg.DB.Batch(t, kv.Header{}, &kv.AdminChangeReplicasRequest{Key: d.StartKey, Generation: d.Generation,
 			Changes: []kv.ReplicaChange{{NodeID: self.NodeID, StoreID: self.StoreID, To: kv.RoleNone}}})

@@ -38,10 +38,3 @@ func (s *Store) Abandon() {
 		r.Abandon()
 	}
 }
-
-// PeerFailed wakes the quiesced ranges whose leader is on a store that is offline.
-func (s *Store) PeerFailed(id kv.StoreID) {
-	for _, r := range s.replicas {
-		r.SuspectLeader(id)
-	}
-}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"simulacrum/db/internal/fieldrule"
+	"simulacrum/db/internal/support"
 	"simulacrum/db/replica"
 )
 
@@ -82,7 +83,6 @@ var stepRules = append(fieldrule.While("after a change of the replicas", replica
 	fieldrule.Always("scheduled ready outbox draining", "is set while work is queued", func(s *Store) bool {
 		return s.stopped || s.scheduled || s.draining || len(s.ready)+len(s.outbox) == 0
 	}),
-	fieldrule.Always("down", "is sorted", func(s *Store) bool { return slices.IsSorted(s.down) }),
 	fieldrule.Always("changing", "has each range once", func(s *Store) bool {
 		return len(slices.Compact(slices.Sorted(slices.Values(s.changing)))) == len(s.changing)
 	}),
@@ -104,9 +104,9 @@ var stepRules = append(fieldrule.While("after a change of the replicas", replica
 	}),
 	fieldrule.Free[Store]("snapshots.outgoing snapshots.complete", "they only avoid repeated work"),
 	fieldrule.Free[Store]("snapshots.s snapshots.rate snapshots.memory snapshots.limit snapshots.idle drainLine tellLine", "only Open sets them"),
-	fieldrule.Free[Store]("gc splits replicaGC leftovers allocator loadSplits merges checks followed holders tickTimer repairing shedding",
+	fieldrule.Free[Store]("gc splits replicaGC leftovers allocator loadSplits merges checks followed holders tickTimer repairing shedding needAgain",
 		"they decide only when work is done, and the work checks its conditions again"),
 	fieldrule.Free[Store]("space", "it only refuses requests and drops messages"),
-	fieldrule.Free[Store]("disk", "it decides only which store serves"),
+	fieldrule.Constant("support", func(s *Store) *support.Tracker { return s.support }),
 	fieldrule.Free[Store]("checked", "it is the previous value for these rules"),
 )

@@ -1,24 +1,9 @@
 package store
 
 import (
-	"slices"
 	"testing"
 	"time"
-
-	"go.etcd.io/raft/v3/raftpb"
 )
-
-func TestLeaderThatLostItsQuorumCampaignsLast(t *testing.T) {
-	r := newRules(t, 3, map[string]int64{"raft.quiesce.ticks": 1000})
-	former, set := r.at, r.at.store.rcfg.Tunables
-	candidates := r.lose(raftpb.MsgPreVote)
-	r.isolate(former, true)
-	r.until(time.Minute, func() bool { return !former.store.Replica(1).IsLeader() })
-	r.isolate(former, false)
-	r.run(time.Duration(2*set.ElectionTicks+2) * set.Tick) // the longest time-out of the others
-	r.want("it has campaigned", slices.Contains(*candidates, former.id), false)
-	r.until(time.Minute, func() bool { return slices.Contains(*candidates, former.id) })
-}
 
 // The only other voter lacks an entry, so only the former leader can be elected.
 func TestFormerLeaderWithNewestLogDoesNotWait(t *testing.T) {

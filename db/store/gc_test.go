@@ -288,7 +288,7 @@ func TestGCWithoutLease(t *testing.T) {
 // while, and not for ever.
 func TestGCPatience(t *testing.T) {
 	c := newCluster(t, 3, sim.Config{Seed: 1, Knobs: map[string]int64{"gc.ttl": 1e9, "gc.interval": 1e12,
-		"lease.duration": 20e9, "raft.quiesce.ticks": 1 << 30}})
+		"lease.duration": int64(2 * gcPatience), "raft.quiesce.ticks": 1 << 30}})
 	c.do(put("a", "1"))
 	c.do(put("a", "2"))
 	c.run(2 * time.Second) // until the first is garbage

@@ -92,7 +92,6 @@ const (
 	probeSnapRefused  env.Probe = "store: snapshot refused"
 	probeSnapFailed   env.Probe = "store: snapshot could not be sent"
 	probeSnapDropped  env.Probe = "store: half a snapshot dropped"
-	probeNodeBack     env.Probe = "store: woke ranges for a node that is back"
 
 	probeRecovery           env.Probe = "txn: recovery begun"
 	probeRecoveryShared     env.Probe = "txn: recovery joined by another who waits"
@@ -158,7 +157,7 @@ const (
 
 // Probes lists the rare points of this room.
 func Probes() []env.Probe {
-	return []env.Probe{probeSnapHalf, probeSnapComplete, probeSnapStaged, probeSnapAgain, probeSnapRefused, probeSnapFailed, probeSnapDropped, probeNodeBack,
+	return []env.Probe{probeSnapHalf, probeSnapComplete, probeSnapStaged, probeSnapAgain, probeSnapRefused, probeSnapFailed, probeSnapDropped,
 		probeRecovery, probeRecoveryShared, probeRecoveryAsked, probeRecoveryFailed, probeRecoveryMoot, probeRecoveredCommitted,
 		probeRecoveredAborted, probeResolveResumed, probeCleanupDropped, probeCleanupGivenUp, probeAbandonedEnded,
 		probeRecordRemovable, probeRecordRemoved,

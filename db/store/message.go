@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"simulacrum/db/codec"
+	"simulacrum/db/internal/support"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 )
@@ -13,8 +14,9 @@ import (
 // RaftBatch is all that the replicas of one node have to say to those of another
 // at one moment.
 type RaftBatch struct {
-	From     kv.NodeID
-	Messages []replica.Message
+	From       kv.NodeID
+	Messages   []replica.Message
+	Heartbeats []support.Heartbeat
 }
 
 // newRaftBatch copies the messages. Most batches have one, and are one allocation.
@@ -30,14 +32,18 @@ func newRaftBatch(from kv.NodeID, messages []replica.Message) *RaftBatch {
 	return &b.RaftBatch
 }
 
-// minMessageSize is the least that an encoded raft message takes.
-const minMessageSize = 12
+// The least that an encoded Raft message and a heartbeat take.
+const minMessageSize, minHeartbeatSize = 12, 9
 
 // Size implements env.Message.
 func (b *RaftBatch) Size() int {
 	n := codec.SizeVarint(int64(b.From)) + codec.SizeUvarint(uint64(len(b.Messages)))
 	for i := range b.Messages {
 		n += b.Messages[i].Size()
+	}
+	n += codec.SizeUvarint(uint64(len(b.Heartbeats)))
+	for i := range b.Heartbeats {
+		n += b.Heartbeats[i].Size()
 	}
 	return n
 }
@@ -47,6 +53,10 @@ func (b *RaftBatch) Encode(buf []byte) []byte {
 	buf = codec.AppendUvarint(codec.AppendVarint(buf, int64(b.From)), uint64(len(b.Messages)))
 	for i := range b.Messages {
 		buf = b.Messages[i].Encode(buf)
+	}
+	buf = codec.AppendUvarint(buf, uint64(len(b.Heartbeats)))
+	for i := range b.Heartbeats {
+		buf = b.Heartbeats[i].Encode(buf)
 	}
 	return buf
 }
@@ -59,6 +69,9 @@ func DecodeRaftBatch(r *codec.Reader) *RaftBatch {
 		for i := range b.Messages {
 			b.Messages[i] = replica.DecodeMessage(r)
 		}
+	}
+	for range r.Count(-1, minHeartbeatSize) {
+		b.Heartbeats = append(b.Heartbeats, support.DecodeHeartbeat(r))
 	}
 	return b
 }
@@ -115,6 +128,9 @@ func (b *RaftBatch) String() string {
 	texts := make([]string, len(b.Messages))
 	for i := range b.Messages {
 		texts[i] = b.Messages[i].String()
+	}
+	for i := range b.Heartbeats {
+		texts = append(texts, b.Heartbeats[i].String())
 	}
 	return "raft " + strings.Join(texts, "; ")
 }

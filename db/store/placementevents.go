@@ -121,7 +121,7 @@ func (e *placementEvents) storeStatuses() (h uint64, mustShed bool) {
 	for _, s := range e.a.withDead(e.a.world.Stores(e.a.clock.Now())) {
 		h = (h ^ (uint64(s.ID)<<8 | uint64(s.Status))) * prime64
 		mustShed = mustShed || e.a.set.MustShed(&s)
-		if s.Slow {
+		if e.a.isSlow != nil && e.a.isSlow(s.ID) {
 			h++
 		}
 	}

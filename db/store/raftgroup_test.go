@@ -97,22 +97,16 @@ func TestLargeProposalIsNotStarved(t *testing.T) {
 	}
 }
 
-// Raft drops proposals during a leadership transfer. If the leaseholder stops before it takes over,
-// the leader aborts the transfer when the lease expires, and not after the election timeout.
-func TestLeadershipTransferEndsWithLease(t *testing.T) {
-	r := newRules(t, 3, map[string]int64{"raft.election.ticks": 12, "lease.duration": int64(2 * time.Second)})
-	leader, target := r.at, r.follower()
-	transfers := r.lose(raftpb.MsgTimeoutNow)
-	r.transfer(target)
-	r.until(time.Second, func() bool { return len(*transfers) > 0 })
+// A leader that has called its successor serves no more. If the successor stops, the range must not wait for it.
+func TestRangeOutlivesItsSuccessor(t *testing.T) {
+	r := newRules(t, 3, nil)
+	target, calls := r.follower(), r.lose(raftpb.MsgTimeoutNow)
+	r.run(100 * time.Millisecond)
+	r.ok(nil, &kv.TransferLeaseRequest{Key: key("a"), Target: kv.StoreID(target.id)})
+	r.until(time.Second, func() bool { return len(*calls) > 0 })
 	target.kill(false)
-	r.until(3*time.Second, leader.store.Replica(1).Unleased)
-	write := leader.send(0, put("a", "1"))
-	if r.run(3 * leader.store.rcfg.Tunables.Tick); !write.Ready() {
-		t.Fatalf("the write is still pending three ticks after the lease expired\n%s", r)
-	}
-	br, _ := write.Value()
-	r.want("write", result(br), "ok")
+	r.want("the old leaseholder serves", r.at.store.Replica(1).HoldsLease(), false)
+	r.until(3*time.Second, func() bool { return r.holder() != nil })
 }
 
 // A leader that cannot read the log for a lagging follower exits. It must not return the error to
@@ -154,20 +148,15 @@ func TestUnreadableLogIsFatal(t *testing.T) {
 
 // The whole range waits for a lease, so a dropped request does not wait for raft.repropose.ticks.
 func TestDroppedLeaseRequestIsReproposedAtNextTick(t *testing.T) {
-	r := newRules(t, 3, map[string]int64{"raft.repropose.ticks": 20, "lease.duration": int64(2 * time.Second)})
-	drops := r.at.machine.Buggify(env.BuggifyPrefix+"drop-range-change", 1_000_000)
-	r.until(3*time.Second, r.at.store.Replica(1).Unleased)
-	write := r.at.send(0, put("a", "1"))
-	tick := r.at.store.rcfg.Tunables.Tick
-	if r.run(tick); drops.Count() == 0 || write.Ready() {
-		t.Fatalf("the write does not wait for a dropped lease request\n%s", r)
-	}
+	r := newRules(t, 3, map[string]int64{"raft.repropose.ticks": 20})
+	tick, next := r.at.store.rcfg.Tunables.Tick, r.follower()
+	r.run(time.Second)
+	drops := next.machine.Buggify(env.BuggifyPrefix+"drop-range-change", 1_000_000)
+	r.want("resigns", r.at.store.Replica(1).Resign(next.store.Replica(1).Self()), true)
+	r.until(3*time.Second, func() bool { return drops.Count() > 0 })
+	r.want("holds the lease", next.store.Replica(1).HoldsLease(), false)
 	drops.Heal()
-	if r.run(2 * tick); !write.Ready() {
-		t.Fatalf("the write is still pending after two ticks\n%s", r)
-	}
-	br, _ := write.Value()
-	r.want("write", result(br), "ok")
+	r.until(2*tick, next.store.Replica(1).HoldsLease)
 }
 
 func TestDroppedWriteIsReproposedOnceItBlocksOthers(t *testing.T) {

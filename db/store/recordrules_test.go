@@ -371,8 +371,8 @@ func TestAbortOfRecord(t *testing.T) {
 	r.want("left", r.read(nil, "k"), "")
 }
 
-// A commit in one phase that comes to the log under a lease that is over is rejected, and
-// who has waited for its latches finds the lease gone.
+// A one-phase commit of a leader that is cut off has no effect, and a request that waited for its latches
+// is redirected.
 func TestRejectedCommit(t *testing.T) {
 	r := newRules(t, 3, nil)
 	old := r.at
@@ -391,7 +391,7 @@ func TestRejectedCommit(t *testing.T) {
 	}
 	r.isolate(old, false)
 	r.until(10*time.Second, p.Ready)
-	if br, _ := p.Value(); br.Err == nil || br.Err.Kind != kv.NotLeaseholder {
+	if br, _ := p.Value(); br.Err == nil || !br.Err.Ambiguous() {
 		t.Fatalf("committed: %v", br.Err)
 	}
 	r.until(10*time.Second, waiter.Ready)

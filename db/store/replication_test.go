@@ -9,7 +9,6 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
-	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 	"simulacrum/sim"
@@ -58,24 +57,21 @@ func TestThrottledProposalsKeepTheirOrder(t *testing.T) {
 	}
 }
 
-// After the leader fails, the first candidate wins: the other follower has stopped ignoring vote
-// requests by then, although its own election timeout has not expired.
-func TestFirstCandidateWins(t *testing.T) {
-	for seed := uint64(1); seed <= 5; seed++ {
+// The followers of a failed leader become free at nearly the same time. They must not split their votes.
+func TestFirstElectionSucceeds(t *testing.T) {
+	for seed := uint64(1); seed <= 20; seed++ {
 		c := newCluster(t, 3, sim.Config{Seed: seed})
 		c.do(put("a", "0"))
 		c.run(100 * time.Millisecond)
 		c.leader().kill(false)
-		var candidate *node
-		c.hold = func(from, _ kv.NodeID, m *replica.Message) bool {
-			if candidate == nil && m.Raft.Type == raftpb.MsgPreVote {
-				candidate = c.node(from)
-			}
+		began := false
+		c.hold = func(_, _ kv.NodeID, m *replica.Message) bool {
+			began = began || m.Raft.Type == raftpb.MsgPreVote
 			return false
 		}
-		c.until(10*time.Second, func() bool { return candidate != nil })
-		if c.run(50 * time.Millisecond); c.leader() != candidate {
-			t.Errorf("seed %d: n%d campaigned first and is not the leader\n%s", seed, candidate.id, c)
+		c.until(10*time.Second, func() bool { return began })
+		if c.run(50 * time.Millisecond); c.leader() == nil {
+			t.Errorf("seed %d: the first election has failed\n%s", seed, c)
 		}
 	}
 }
@@ -108,42 +104,4 @@ func TestSnapshotWithNewLeaseDropsLocks(t *testing.T) {
 	clear(r.cut)
 	r.until(10*time.Second, func() bool { return r.sim.ProbeCount(installed) > 0 })
 	r.want("locks", locks(), "no locks\n")
-}
-
-// stalledEpochs is node liveness whose heartbeats get no answer.
-type stalledEpochs struct {
-	replica.Epochs
-	heartbeats int
-}
-
-func (*stalledEpochs) Self() (int64, hlc.Timestamp)         { return 0, hlc.Timestamp{} }
-func (*stalledEpochs) Failing() bool                        { return false }
-func (*stalledEpochs) HoldsEpoch(int64, hlc.Timestamp) bool { return false }
-
-func (e *stalledEpochs) Heartbeat(t env.Task) error {
-	e.heartbeats++
-	return t.Sleep(time.Hour)
-}
-
-// Requests that need an epoch lease share one liveness heartbeat. If it gets no answer it times out,
-// so that it does not block all later requests to the range.
-func TestStalledHeartbeatTimesOut(t *testing.T) {
-	c := newClusterOf(t, 1, sim.Config{Seed: 1}, disk.Config{}, "m")
-	n, epochs := c.node(1), &stalledEpochs{}
-	n.store.SetEpochs(epochs)
-	c.until(10*time.Second, n.store.Replica(2).IsLeader)
-	for round := 1; round <= 2; round++ {
-		refused := 0
-		for range 3 {
-			n.proc.Go("client", func(task env.Task) {
-				br := n.store.Send(task, &kv.BatchRequest{Header: kv.Header{RangeID: 2}, Requests: []kv.Request{get("x")}})
-				if br.Err != nil && br.Err.Kind == kv.NotLeaseholder {
-					refused++
-				}
-			})
-		}
-		if c.run(6 * time.Second); refused != 3 || epochs.heartbeats != round {
-			t.Fatalf("round %d: %d of 3 requests refused after %d heartbeats", round, refused, epochs.heartbeats)
-		}
-	}
 }

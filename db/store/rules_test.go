@@ -81,47 +81,6 @@ func TestAppliedOnce(t *testing.T) {
 	}
 }
 
-// A lease is not used in the last stretch before its end: its holder's clock may be
-// behind that of whoever takes over, by as much as clocks may differ.
-func TestStasis(t *testing.T) {
-	c := newCluster(t, 3, sim.Config{Seed: 1})
-	c.do(put("a", "old"))
-	old := c.holder()
-	other := c.nodes[int(old.id)%3]
-	lease := old.store.Replica(1).State().Lease
-	for _, n := range c.nodes {
-		if n != old {
-			n.machine.Clock().SetOffset(240 * time.Millisecond)
-			c.cut[[2]kv.NodeID{old.id, n.id}], c.cut[[2]kv.NodeID{n.id, old.id}] = true, true
-		}
-	}
-	old.machine.Clock().SetOffset(-240 * time.Millisecond)
-	c.until(10*time.Second, func() bool { return other.proc.Wall() > lease.Expiration.Wall })
-	wrote := false
-	for i := 0; i < 40 && !wrote; i++ {
-		for _, n := range c.nodes {
-			if n == old || wrote {
-				continue
-			}
-			p := n.send(time.Second, put("a", "new"))
-			c.until(2*time.Second, p.Ready)
-			br, _ := p.Value()
-			wrote = br.Err == nil
-		}
-	}
-	if !wrote {
-		t.Fatalf("no new lease\n%s", c)
-	}
-	if old.proc.Wall() >= lease.Expiration.Wall {
-		t.Fatal("the old holder's clock is past the lease as well: nothing is tested")
-	}
-	p := old.send(200*time.Millisecond, get("a"))
-	c.until(time.Second, p.Ready)
-	if br, _ := p.Value(); br.Err == nil {
-		t.Fatalf("the old holder served %q after the write of another", value(t, br))
-	}
-}
-
 // A command of a lease that is over does nothing, however late it comes: its
 // proposer regains leadership with the next lease in its log, but not applied yet,
 // and proposes what is pending. (That no write applies below the start of the lease
@@ -291,7 +250,7 @@ func TestBusyRangeIsCaughtUpWith(t *testing.T) {
 	soak.Slow(t)
 	const size = 4 << 10
 	c := newCluster(t, 3, sim.Config{Seed: 1, Knobs: map[string]int64{"raft.log.bytes": size, "raft.log.keep.factor": 2, "raft.log.stale.bytes": 1 << 10,
-		"raft.message.bytes": 1, "raft.inflight": 16, "snapshot.rate": 64 << 10}})
+		"raft.message.bytes": 1, "raft.inflight": 18, "snapshot.rate": 64 << 10}}) // 180 entries a second, for 83 writes and as many truncations
 	c.do(put("large", strings.Repeat("x", 100*size)))
 	n := c.holder()
 	back := c.node(n.id%3 + 1)

@@ -72,8 +72,8 @@ func TestRejectedCommitIsNotReportedToPushers(t *testing.T) {
 	r.want("error", r.onOthers(old, put("m", "v")).Err, nil)
 	r.isolate(old, false)
 	r.until(10*time.Second, func() bool { return commit.Ready() && push.Ready() })
-	if br, _ := commit.Value(); br.Err == nil || br.Err.Kind != kv.NotLeaseholder {
-		t.Fatalf("the commit returned %v, want a redirect", br.Err)
+	if br, _ := commit.Value(); br.Err == nil || !br.Err.Ambiguous() {
+		t.Fatalf("the commit returned %v, want an ambiguous result", br.Err)
 	}
 	if br, _ := push.Value(); br.Err == nil {
 		t.Errorf("the push reported that the transaction is %s", br.Responses[0].(*kv.PushTxnResponse).Pushee.Status)
@@ -133,9 +133,9 @@ func (r *ruleCluster) loseTimestampCache() kv.Lease {
 			return
 		}
 		s.add(loaded)
-		loaded.TakeOver()
 	})
-	r.run(100 * time.Millisecond)
+	r.run(time.Millisecond)
+	r.until(10*time.Second, s.Replica(1).HoldsLease)
 	r.ok(nil, get("other"))
 	lease := s.Replica(1).State().Lease
 	if lease.Sequence == old.State().Lease.Sequence {

@@ -339,33 +339,33 @@ func TestReadsBeforeTheLease(t *testing.T) {
 	r.refused(kv.TransactionAborted, old, &kv.HeartbeatTxnRequest{Key: key("a"), Now: r.now()})
 }
 
-// Nothing is read or written so near the end of a lease, or beyond it, that its next
-// holder might write beneath. The lease is prolonged if that helps.
+// supportedUntil returns the latest promise to the leaseholder of three replicas.
+func (r *ruleCluster) supportedUntil() (until hlc.Timestamp) {
+	for _, n := range r.nodes {
+		until = until.Forward(r.at.store.Support().From(kv.StoreID(n.id)).Until)
+	}
+	return until
+}
+
+// A request waits until the leaseholder's support covers its timestamp. Otherwise the next one might write below it.
 func TestLeaseCoversWhatIsServed(t *testing.T) {
-	r := newRules(t, 1, map[string]int64{"lease.duration": int64(4 * time.Second), "lease.renew.percent": 20})
-	near := r.begin(r.later(3700 * time.Millisecond))
-	r.run(200 * time.Millisecond)
-	r.ok(near, get("k"))
-	if l := r.at.store.Replica(1).State().Lease; l.Expiration.Add(-maxOffset).LessEq(near.ReadTS) {
-		t.Fatalf("read at %s under %s", near.ReadTS, l)
-	}
-	r.refused(kv.NotLeaseholder, r.begin(r.later(10*time.Second)), get("k"))
-
-	// A recovery that finds nothing promises that nothing will ever land there.
-	sought := r.begin(r.later(3700 * time.Millisecond))
-	r.run(200 * time.Millisecond)
-	r.refused(kv.IntentMissing, nil, &kv.QueryIntentRequest{Key: key("k"), Txn: sought.TxnMeta, ErrorIfMissing: true})
-	if l := r.at.store.Replica(1).State().Lease; l.Expiration.Add(-maxOffset).LessEq(sought.WriteTS) {
-		t.Fatalf("looked for at %s under %s", sought.WriteTS, l)
-	}
-
-	// A push of a transaction without a record promises that it will commit above, or not at all:
-	// its intents move there at once, and are no part of a commit below.
-	pushed, to := r.begin(r.now()), r.later(3700*time.Millisecond)
-	r.run(200 * time.Millisecond)
-	r.pushee(pushTo(pushed, to))
-	if l := r.at.store.Replica(1).State().Lease; l.Expiration.Add(-maxOffset).LessEq(to) {
-		t.Fatalf("pushed to %s under %s", to, l)
+	r := newRules(t, 3, nil)
+	for _, c := range []struct {
+		name  string
+		serve func(hlc.Timestamp)
+	}{
+		{"a read", func(ts hlc.Timestamp) { r.ok(r.begin(ts), get("k")) }},
+		// A recovery that finds nothing promises that nothing will be written there.
+		{"a recovery", func(ts hlc.Timestamp) {
+			r.refused(kv.IntentMissing, nil, &kv.QueryIntentRequest{Key: key("k"), Txn: r.begin(ts).TxnMeta, ErrorIfMissing: true})
+		}},
+		// A push of a transaction without a record promises that it commits above, or not at all.
+		{"a push", func(ts hlc.Timestamp) { r.pushee(pushTo(r.begin(r.now()), ts)) }},
+	} {
+		ts := r.supportedUntil().Add(100 * time.Millisecond)
+		if c.serve(ts); r.supportedUntil().LessEq(ts) {
+			t.Errorf("%s at %s was served with support until %s", c.name, ts, r.supportedUntil())
+		}
 	}
 }
 
@@ -395,8 +395,9 @@ func TestMovedUpWhereAllowed(t *testing.T) {
 
 // Nor is a transaction moved up on the spot to where the lease does not reach.
 func TestMovedUpWithinTheLease(t *testing.T) {
-	r := newRules(t, 1, nil)
-	end := r.at.store.Replica(1).State().Lease.Expiration.Add(-maxOffset)
+	r := newRules(t, 3, nil)
+	r.run(time.Second)
+	end := r.supportedUntil()
 	r.committed(before(end), "k", "v")
 	txn := r.begin(r.now())
 	if br := r.send(kv.Header{CanForwardReadTS: true}, txn, write(1, "k", "w")); br.Err == nil || br.Err.Kind != kv.WriteTooOld {

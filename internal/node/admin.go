@@ -115,7 +115,7 @@ func (s *security) ask(ctx context.Context, address string, q Request) (Response
 // serveAdmin serves one request. Closing the connection cancels it.
 func (n *Node) serveAdmin(c net.Conn) {
 	_ = c.SetDeadline(time.Now().Add(socket.GreetingTime))
-	_ = socket.WriteJSON(c, socket.Reply{})
+	_ = socket.WriteJSON(c, socket.Accepted)
 	q, err := socket.ReadJSON[Request](c)
 	if err != nil {
 		return

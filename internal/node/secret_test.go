@@ -100,7 +100,7 @@ func TestNodeRefusesAPeerWithoutTheSecret(t *testing.T) {
 	go socket.Serve(l, func(c net.Conn) {
 		defer c.Close()
 		if _, err := socket.ReadHello(c); err == nil {
-			_ = socket.WriteJSON(c, socket.Reply{})
+			_ = socket.WriteJSON(c, socket.Reply{Protocol: socket.Protocol})
 		}
 	})
 	becomeOtherUser(t)

@@ -2,6 +2,8 @@ package node
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -20,7 +22,7 @@ import (
 	"simulacrum/internal/app/postgres"
 	"simulacrum/internal/host/soak"
 	"simulacrum/internal/host/source"
-	"simulacrum/internal/host/twobuilds"
+	"simulacrum/internal/node/socket"
 )
 
 const finalizeSQL = "SET CLUSTER SETTING version = '2'"
@@ -60,33 +62,40 @@ func wantFormat(t *testing.T, dir string, format int) {
 	}
 }
 
+// version1 is the commit of cluster version 1.
+const version1 = "b116aa99f34bd4cf2796d1022306629946270952"
+
 // buildVersion1 returns the path of simulate as of version 1.
 func buildVersion1(t *testing.T) string {
-	commit, err := twobuilds.Find(".", twobuilds.Version1)
-	check(t, err)
 	dir := t.TempDir()
 	archive, program := filepath.Join(dir, "source.tar"), filepath.Join(dir, "version1")
-	check(t, exec.Command("git", "-C", commit.Root, "archive", "-o", archive, commit.Hash).Run())
+	check(t, exec.Command("git", "-C", "../..", "archive", "-o", archive, version1).Run())
 	check(t, exec.Command("tar", "-C", dir, "-xf", archive).Run())
 	check(t, source.BuildCommand(dir, "./cmd/simulate", program, "-trimpath"))
 	return program
 }
 
-// replaceBuild drains a node and starts a program on its store. It returns the error of the start.
-func replaceBuild(t *testing.T, c *Local, i int, program string) error {
-	c.Nodes[i].Stop(true)
+// replaceBuild stops a node and starts a program on its store. It passes the new process's log to observe.
+func replaceBuild(t *testing.T, c *Local, i int, program string, observe func(line string)) {
+	c.Nodes[i].Stop(false)
 	<-c.Nodes[i].Done()
 	l, err := net.Listen("tcp", c.Addresses[i])
 	check(t, err)
 	defer l.Close()
-	p, err := StartProcess(program, c.config(i), l, func(line string) { t.Logf("n%d: %s", i+1, line) })
+	c.Nodes[i], err = StartProcess(program, c.config(i), l, func(line string) {
+		t.Logf("n%d: %s", i+1, line)
+		observe(line)
+	})
 	check(t, err)
-	c.Nodes[i] = p
+}
+
+// awaitStart returns the error of a node's start.
+func awaitStart(c *Local, i int) error {
 	select {
-	case <-p.Ready():
+	case <-c.Nodes[i].Ready():
 		return nil
-	case <-p.Done():
-		return p.Err()
+	case <-c.Nodes[i].Done():
+		return c.Nodes[i].Err()
 	}
 }
 
@@ -134,12 +143,12 @@ func fileStates(t *testing.T, dir string) map[string]string {
 	return states
 }
 
-func TestRollingUpgradeUnderPgbench(t *testing.T) {
+func TestUpgradeUnderPgbench(t *testing.T) {
 	soak.Only(t) // .ci/run has a step for it
 	if _, err := postgres.LookPath("pgbench"); err != nil {
 		t.Skip(err)
 	}
-	if exec.Command("git", "cat-file", "-e", twobuilds.Version1+"^{commit}").Run() != nil {
+	if exec.Command("git", "cat-file", "-e", version1+"^{commit}").Run() != nil {
 		t.Skip("git or the commit of version 1 is missing: use a clone with its whole history")
 	}
 	cfg, current := newConfig(t), os.Args[0]
@@ -158,21 +167,24 @@ func TestRollingUpgradeUnderPgbench(t *testing.T) {
 	for i := range c.Nodes {
 		load.clients.Go(func() { load.run(t, i, c.URL(i)) })
 	}
-	restarts := int64(0)
-	replace := func(node int, program string) {
-		load.awaitCommits(t)
-		check(t, replaceBuild(t, c, node, program))
-		load.awaitCommits(t)
-		restarts++
+	load.awaitCommits(t)
+	ignore := func(string) {}
+	refused, noteRefusal := context.WithCancel(limited(t))
+	defer noteRefusal()
+	replaceBuild(t, c, 0, current, func(line string) {
+		if strings.Contains(line, string(socket.ErrOtherProtocol)) {
+			noteRefusal()
+		}
+	})
+	if <-refused.Done(); !errors.Is(refused.Err(), context.Canceled) {
+		t.Fatal("the new build does not say why it refuses the old one")
 	}
-	replace(0, current)
-	replace(1, current)
-	if _, err := query(t, c.URL(0), finalizeSQL); err == nil || !strings.Contains(err.Error(), "n3 supports only version 1") {
-		t.Fatalf("with an old node: %v", err)
+	replaceBuild(t, c, 1, current, ignore)
+	replaceBuild(t, c, 2, current, ignore)
+	for i := range c.Nodes {
+		check(t, awaitStart(c, i))
 	}
-	replace(1, old)
-	replace(1, current)
-	replace(2, current)
+	load.awaitCommits(t)
 	mustQuery(t, c.URL(0), finalizeSQL)
 	load.awaitCommits(t)
 	load.stopped.Store(true)
@@ -180,18 +192,20 @@ func TestRollingUpgradeUnderPgbench(t *testing.T) {
 
 	c.Nodes[1].Kill()
 	before := fileStates(t, c.store(1))
-	if err := replaceBuild(t, c, 1, old); err == nil || !strings.Contains(err.Error(), "use a newer build") {
+	replaceBuild(t, c, 1, old, ignore)
+	if err := awaitStart(c, 1); err == nil || !strings.Contains(err.Error(), "use a newer build") {
 		t.Errorf("version 1 on a finalized store: %v", err)
 	}
 	if after := fileStates(t, c.store(1)); !maps.Equal(before, after) {
 		t.Errorf("version 1 has changed the store:\n%v\n%v", before, after)
 	}
-	check(t, replaceBuild(t, c, 1, current))
+	replaceBuild(t, c, 1, current, ignore)
+	check(t, awaitStart(c, 1))
 	commits := load.acknowledged[0].Load() + load.acknowledged[1].Load() + load.acknowledged[2].Load()
 	// A restart may hide the commit of each client from it.
 	got := mustQuery(t, c.URL(1), fmt.Sprintf(`SELECT count(*) BETWEEN %d AND %d, (SELECT count(*) FROM pgbench_accounts),
 		sum(delta) = ALL (SELECT sum(abalance) FROM pgbench_accounts UNION SELECT sum(tbalance) FROM pgbench_tellers UNION SELECT sum(bbalance) FROM pgbench_branches),
-		count(*) FROM pgbench_history`, commits, commits+3*restarts))
+		count(*) FROM pgbench_history`, commits, commits+3*3))
 	if t.Logf("%d commits were acknowledged: %s", commits, got); !strings.HasPrefix(got, "[[t 100000 t ") {
 		t.Error("rows are lost or inconsistent")
 	}

@@ -32,6 +32,7 @@ type Effect struct {
 	factor  int64
 	limit   int64
 	count   int64
+	longest time.Duration // of the syncs that Slow has slowed
 	onHeal  func()
 	sectors []sectorRef // of UnreadableSectors
 }
@@ -121,6 +122,9 @@ func (f *faults) add(list *effects, e *Effect) *Effect {
 func (f *faults) slowed(d time.Duration) time.Duration {
 	for _, e := range f.slow {
 		d *= time.Duration(e.factor)
+	}
+	for _, e := range f.slow {
+		e.longest = max(e.longest, d)
 	}
 	f.slow.note(1)
 	return d
@@ -252,3 +256,6 @@ func (d *Disk) room(c *content, off int64, n int) int {
 	}
 	return c.room(off, n, (limit-d.Used())/PageSize)
 }
+
+// LongestDelay returns the longest time for which the device served one sync under Slow.
+func (e *Effect) LongestDelay() time.Duration { return e.longest }

@@ -109,8 +109,13 @@ func (n *Network) VisitCuts(fn func(from, to []string)) {
 type degrade struct {
 	effect
 	LinkFault
-	acted params
+	acted   params
+	longest time.Duration // that it has added to a frame's trip
 }
+
+// LongestDelay returns the most that the fault has added to a frame's trip. It is the maximum duration if a frame
+// was lost or corrupted, which ends its connection.
+func (d *degrade) LongestDelay() time.Duration { return d.longest }
 
 // params is a set of the fields of LinkFault.
 type params uint8

@@ -1,6 +1,7 @@
 package network
 
 import (
+	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -125,11 +126,13 @@ func (l *link) travel(at sim.Time, size int64, retryFor time.Duration) trip {
 	return trip{arrival: l.idleAt.Add(l.base + l.noise())}
 }
 
-// travelDegraded is travel on a link with faults. It records which of their parameters have acted.
+// travelDegraded is travel on a link with faults. It records which of their parameters have acted,
+// and the most that each has added.
 func (l *link) travelDegraded(at sim.Time, size int64, retryFor time.Duration) trip {
 	speed, delay, copies := l.speed, l.base+l.noise(), int64(1)
 	var t trip
 	for _, f := range l.degrade {
+		before := delay
 		touched := f.addDelays(l, &delay, &speed)
 		if l.happens(f.Reorder) {
 			delay += draw(l.fates, 4*l.base+2*time.Millisecond)
@@ -144,18 +147,19 @@ func (l *link) travelDegraded(at sim.Time, size int64, retryFor time.Duration) t
 		if retryFor > 0 && l.happens(f.Corrupt) {
 			f.acted |= paramCorrupt
 			t.corrupt, t.flip, touched = true, l.fates.Uint64(), true
+			f.longest = math.MaxInt64
 		}
 		for rto := l.rto(); l.happens(f.Loss); rto = min(2*rto, maxRTO) {
 			f.acted |= paramLoss
 			touched = true
 			delay += rto
 			if delay > retryFor {
-				t.lost = true
+				t.lost, f.longest = true, math.MaxInt64
 				break
 			}
 			l.net.stats.Retransmitted++
 		}
-		if touched {
+		if f.longest = max(f.longest, delay-before); touched {
 			f.count++
 		}
 	}
@@ -163,6 +167,11 @@ func (l *link) travelDegraded(at sim.Time, size int64, retryFor time.Duration) t
 	each := time.Duration(size * 1e9 / speed)
 	l.idleAt = start.Add(each * time.Duration(copies))
 	t.arrival = start.Add(each + delay)
+	for _, f := range l.degrade {
+		if f.Bandwidth > 0 {
+			f.longest = max(f.longest, start.Sub(at)+each)
+		}
+	}
 	return t
 }
 

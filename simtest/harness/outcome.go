@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/verdict/availability"
 	"simulacrum/internal/verdict/report"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
@@ -77,6 +78,11 @@ type Outcome struct {
 	reached map[string]int64 // how often each probe and event was reached
 	ledger  *ledger
 
+	// Suspects are the outages that twin runs must decide. A Deployment sets them in Judge.
+	Suspects []availability.Suspect
+	// TwinEvents counts the events of those runs.
+	TwinEvents uint64
+
 	// Remarks are those that belong to no verdict. A Deployment adds them in Judge.
 	Remarks checker.Remarks
 }
@@ -126,6 +132,7 @@ func (r *Run) Judge() *Outcome {
 		own := r.Deployment.Judge(o)
 		o.requireJudgment(own)
 		o.Verdicts = append(o.Verdicts, own...)
+		o.JudgeTwins()
 	}
 	if slo := r.Scenario.SLO; slo != nil && !o.Cut {
 		o.Verdicts = append(o.Verdicts, o.judgeSLO(slo, r.windowEnd()))

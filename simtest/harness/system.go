@@ -59,6 +59,8 @@ type Setup struct {
 	Requested *spec.Scenario
 	// Notes are shown with the result.
 	Notes []string
+	// ClaimsTwins is set if a half-broken node must do no more harm than a dead one.
+	ClaimsTwins bool
 	// OpenLoop is set if clients send requests at a given rate, however slowly they are answered.
 	OpenLoop bool
 	// Unrepeatable is set if the run takes live input, so that it cannot be executed again to

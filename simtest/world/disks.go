@@ -2,6 +2,7 @@ package world
 
 import (
 	"fmt"
+	"time"
 
 	"simulacrum/nemesis"
 	"simulacrum/sim/disk"
@@ -70,6 +71,14 @@ func (all effects) Heal() {
 	for _, e := range all {
 		e.Heal()
 	}
+}
+
+// LongestDelay implements nemesis.Delayer. A sync may have to wait for the one before it.
+func (all effects) LongestDelay() (longest time.Duration) {
+	for _, e := range all {
+		longest = max(longest, 2*e.LongestDelay())
+	}
+	return longest
 }
 
 // Count implements nemesis.Effect.

@@ -74,6 +74,9 @@ func (ms *Machines) SetSpeed(name string, factor int64) {
 	ms.Machine(name).SetSpeed(max(1, factor), 1)
 }
 
+// LongestBusy implements nemesis.Target.
+func (ms *Machines) LongestBusy(name string) time.Duration { return ms.Machine(name).LongestBusy() }
+
 // ClockOffset implements nemesis.Target.
 func (ms *Machines) ClockOffset(name string) time.Duration {
 	return ms.Machine(name).Clock().Offset()

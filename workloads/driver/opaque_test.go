@@ -38,9 +38,7 @@ func TestOnlySuccessfulOpaqueOperationsAreServed(t *testing.T) {
 			c.EndOpaque(op, test.outcome, test.err, history.Timestamp{})
 			now += time.Second
 		}
-		required := checker.Excuses{Windows: []checker.Window{{To: int64(now)}}}
-		v := checker.Unserved(checker.DemandOf(c.Recorder.History(), nil), required, int64(20*time.Second))
-		if v.Valid != test.want || v.Unjudged {
+		if v := checker.LivenessByKind(c.Recorder.History(), 0, int64(20*time.Second), int64(now)); v.Valid != test.want {
 			t.Errorf("30 s of operations with outcome %v: got %s, want %v", test.outcome, v, test.want)
 		}
 	}

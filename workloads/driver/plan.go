@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"simulacrum/checker/history"
 	"simulacrum/internal/base/sampling"
 	"simulacrum/sim/env"
 )
@@ -202,9 +203,11 @@ func (b *Base) RunPlan(t env.Task, c *Client, p Plan, exec func(x *Transaction, 
 		}
 		for i, m := range p.Moves {
 			if i == p.VanishAt && !patientRetry {
+				left := c.Now()
 				err := x.Pause(t, p.away)
-				if c.Returned != nil {
-					c.Returned(x.Op)
+				x.Op.Breaks = append(x.Op.Breaks, history.Break{From: left, To: c.Now()})
+				if c.Away != nil {
+					c.Away(left, c.Now())
 				}
 				if err != nil {
 					return err

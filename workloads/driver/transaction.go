@@ -83,7 +83,7 @@ func (b *Base) Transact(t env.Task, c *Client, o TxnOptions, fn func(x *Transact
 func (x *Transaction) begin(tx Tx) {
 	if x.attempts++; x.attempts > 1 {
 		x.retries++
-		x.Op.Retried = true
+		x.Op.Breaks = nil
 		x.undo(x.Op.Actions)
 		x.reportContradictions()
 	}

@@ -22,7 +22,7 @@ func (e *retryingEndpoint) Txn(_ env.Task, _ TxnOptions, fn func(Tx) error) (Txn
 	return TxnResult{}, nil
 }
 
-func TestTransactionRecordsRetriesAndTimesOfReads(t *testing.T) {
+func TestTransactionRecordsTimesOfReads(t *testing.T) {
 	for _, attempts := range []int{1, 2} {
 		var now int64
 		c := newTestClient(&retryingEndpoint{attempts: attempts}, func() int64 { return now })
@@ -35,9 +35,6 @@ func TestTransactionRecordsRetriesAndTimesOfReads(t *testing.T) {
 		}).Op
 		if read, write := op.Actions[0], op.Actions[1]; read.Answered != now || write.Answered != 0 {
 			t.Errorf("the read was answered at %d and the write at %d, want %d and 0", read.Answered, write.Answered, now)
-		}
-		if op.Retried != (attempts > 1) {
-			t.Errorf("Retried is %v after %d attempts", op.Retried, attempts)
 		}
 	}
 }

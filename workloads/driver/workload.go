@@ -54,9 +54,6 @@ type Client struct {
 	Events func() uint64
 	// Done says that the client should stop after its present operation.
 	Done func() bool
-	// HealsAt is when the last fault ends, on the clock of Now. The first requests after that show
-	// whether the system has recovered, so the workload must not delay them itself.
-	HealsAt int64
 	// Region is the number of the client's region among Regions, from 0. Without Regions it is not known.
 	Region, Regions int
 
@@ -72,8 +69,8 @@ type Client struct {
 	// Progress, if not nil, restarts the time limit of Workload.Final, or before that the one for
 	// reaching a Quota. A workload calls it when a finite backlog that it waits for has shrunk.
 	Progress func()
-	// Returned, if not nil, is called when the absence of a client that had vanished in an operation ends.
-	Returned func(op *history.Op)
+	// Away, if not nil, is called with each time in which the client chooses to keep others waiting.
+	Away func(from, to int64)
 
 	// Bursts shape the client's pauses: see Pause.
 	Bursts Bursts

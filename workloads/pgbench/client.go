@@ -71,7 +71,7 @@ func (c *client) disconnect() {
 	}
 }
 
-// exec sends a statement, and records it in the current execution and, if it sleeps, for Holds.
+// exec sends a statement, and records it and its answer in the current execution.
 func (c *client) exec(sql string) ([]Result, error) {
 	line := len(c.current.log)
 	c.current.log = append(c.current.log, strings.Join(strings.Fields(sql), " "))
@@ -81,7 +81,9 @@ func (c *client) exec(sql string) ([]Result, error) {
 		c.current.commit = after
 	}
 	if err == nil && strings.Contains(strings.ToLower(sql), "pg_sleep") {
-		c.current.holds = append(c.current.holds, sleepPeriod{int64(sent), int64(c.Now())})
+		c.noteBreak(sent, c.Now(), true)
+	} else if err == nil {
+		c.noteBreak(c.Now(), c.Now(), false)
 	}
 	if n := len(results); err != nil {
 		c.current.log[line] += " -- " + err.Error()
@@ -95,25 +97,30 @@ func (c *client) exec(sql string) ([]Result, error) {
 // errStopped ends a script that is asleep when its client must stop.
 var errStopped = errors.New("the client stopped during \\sleep")
 
-// sleep runs \sleep, and records it for Holds if a transaction is open, or else for WithoutSleeps.
+// sleep runs \sleep.
 func (c *client) sleep(d time.Duration) error {
-	period := sleepPeriod{int64(c.Now()), int64(c.Now()) + int64(d)}
-	switch {
-	case d <= 0:
-	case c.conn.InTxn():
-		c.current.holds = append(c.current.holds, period)
-	default:
-		c.current.sleeps = append(c.current.sleeps, period)
-	}
+	c.noteBreak(c.Now(), c.Now()+int64(max(d, 0)), d > 0 && c.conn.InTxn())
 	if !c.w.Wait(c.task, c.Client, d) {
 		return errStopped
 	}
 	return nil
 }
 
+// noteBreak records a time in which the script did not wait for the database. Others may wait for its locks.
+func (c *client) noteBreak(from, to int64, holdsLocks bool) {
+	if op := c.current.op; op != nil {
+		op.Breaks = append(op.Breaks, history.Break{From: from, To: to})
+	}
+	if holdsLocks && c.Away != nil {
+		c.Away(from, to)
+	}
+}
+
 // attempt runs a script once, and leaves no transaction open.
 func (c *client) attempt(s *script) error {
-	c.current.sleeps = nil // an attempt that had to be retried was no progress
+	if op := c.current.op; op != nil {
+		op.Breaks = nil // an attempt that had to be retried was no progress
+	}
 	err := s.run(&c.ev, c)
 	if c.conn.Broken() || !c.conn.InTxn() {
 		return err

@@ -17,8 +17,6 @@ type execution struct {
 	conn   string            // "" if the client could not connect
 	log    []string          // the statements and their results
 	commit history.Timestamp // the last one
-	sleeps []sleepPeriod     // of the last attempt, outside transactions
-	holds  []sleepPeriod     // of all attempts, inside transactions or pg_sleep
 
 	err       error         // of the last attempt
 	lastWait  time.Duration // for the last statement that failed

@@ -155,8 +155,8 @@ func (w *Workload) Splits() [][]byte { return nil }
 // Registers implements driver.Workload.
 func (w *Workload) Registers(driver.Context) checker.Options { return checker.Options{} }
 
-// historyKey is the only key in the workload's history. Liveness and availability are measured on it,
-// since the workload does not know which rows a script uses.
+// historyKey is the only key in the workload's history. The workload does not know which rows a script
+// uses, so its availability is judged by scripts.
 const historyKey = "scripts"
 
 // Universe implements driver.Workload.
@@ -181,6 +181,13 @@ func (w *Workload) Unsent(script int) (lines []int, statements int) {
 		}
 	}
 	return lines, statements
+}
+
+// UsesResults reports whether any script stores the result of a query in a variable.
+func (w *Workload) UsesResults() bool {
+	return slices.ContainsFunc(w.scripts, func(s *script) bool {
+		return slices.ContainsFunc(s.commands, func(c command) bool { return c.capture != "" })
+	})
 }
 
 // Skipped returns the SQL statements that a client has passed over, because the \if around them chose

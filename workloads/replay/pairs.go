@@ -47,9 +47,8 @@ func (c *client) runPairs() bool {
 	if !ok {
 		return true
 	}
-	// If the faults healed during the stall, the check liveness would take it for a slow recovery.
-	if left := time.Duration(c.HealsAt - c.Now()); 0 < left && left < wait {
-		c.task.Sleep(left)
+	if c.Away != nil {
+		c.Away(c.Now(), c.Now()+int64(wait))
 	}
 	return c.runConflict()
 }

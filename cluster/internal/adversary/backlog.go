@@ -162,7 +162,7 @@ func (x *Test) moveLeadership(t env.Task, id kv.RangeID, node kv.NodeID) {
 	x.spawnOn(leader, func(_ env.Task, s *server.Server) {
 		if r := s.Replica(id); r != nil {
 			if to, ok := r.Desc().ReplicaOnNode(node); ok {
-				r.TransferLeadership(to)
+				r.Resign(to)
 			}
 		}
 	})

@@ -203,7 +203,7 @@ func (x *Test) collectGarbage(t env.Task, at target) {
 func (x *Test) transferLeadership(t env.Task, at target) {
 	x.await(t, requestLimit, x.spawnOn(at.node, func(t env.Task, s *server.Server) {
 		if r := s.Replica(at.rangeID); r != nil && r.IsLeader() {
-			r.TransferLeadership(oneOf(x, r.Desc().Replicas...))
+			r.Resign(oneOf(x, r.Desc().Replicas...))
 			_ = t.Sleep(x.duration(20 * time.Millisecond))
 		}
 	}))

@@ -90,7 +90,8 @@ func TestLeaseholderLearnsOfItsSplitFromASnapshot(t *testing.T) {
 			}
 		})
 		before := r.Desc().EndKey
-		if x.LagBehindOwn(task, "split"); snapshots == 0 || r.Desc().EndKey.Equal(before) {
+		x.LagBehindOwn(task, "split")
+		if _ = task.Sleep(time.Second); snapshots == 0 || r.Desc().EndKey.Equal(before) {
 			t.Errorf("the leaseholder has %s after %d snapshots", r.Desc(), snapshots)
 		}
 	})

@@ -66,7 +66,9 @@ func (x *raftInterceptor) Receive(m *replica.Message) (deliver bool) {
 			return true
 		}
 		// The proposer misses its own change only if another leader commits it.
-		x.replica.SendRaft(&raftpb.Message{Type: raftpb.MsgTimeoutNow, From: m.Raft.To, To: m.Raft.From, Term: term})
+		// It cannot hand over before its reads are in the past, so the time for the snapshot starts again.
+		x.missed.until = x.replica.Ticks() + x.replica.Config().Tunables.ElectionTicks/2
+		x.replica.Resign(m.From)
 		return false
 	}
 	return true

@@ -89,10 +89,8 @@ func newBounds(p env.Process, maxOffset time.Duration) bounds {
 	b.orphan = max(b.expiration, knob("liveness.expiry")+livenessSlack+2*maxOffset, jobExpiry) + queuePoll
 	detection := knob("rpc.ping_interval") + knob("rpc.ping_timeout")
 	redial := backoff("rpc.backoff_max") + backoff("kvclient.backoff_max")
-	// The liveness range must recover first. Only then can the failed node's epoch be ended.
-	livenessRange := max(knob("lease.duration")+maxOffset, detection+b.election)
-	otherRange := max(knob("liveness.expiry")+maxOffset, detection+b.election)
-	b.failover = livenessRange + otherRange + b.election + redial // one election may fail
+	support := knob("lease.duration") + maxOffset + knob("closed.lead")
+	b.failover = max(support, detection) + 2*b.election + redial // one election may fail
 	// Among three nodes, gossip needs at most two hops. The pauses of the waiting step double, so it
 	// notices the release of the leases within the same time again.
 	spread := announceDelay + 2*knob("gossip.interval")

@@ -31,7 +31,7 @@ func TestFormats(t *testing.T) {
 		for _, table := range []map[string][]*scalar.Overload{all.functions, all.operators, all.postgres, {"": all.integerDivision}} {
 			for _, name := range slices.Sorted(maps.Keys(table)) {
 				for _, o := range table[name] {
-					if id, ok := IdentityOf(o); ok && o.Volatility != scalar.Volatile && (!GatewayOnly(o) || slices.Contains(sentByOldBuilds, name)) {
+					if id, ok := IdentityOf(o); ok && o.Volatility != scalar.Volatile && (!GatewayOnly(o) || slices.Contains(alsoOutside, name)) {
 						add(id, ByIdentity(id).Params)
 					}
 				}

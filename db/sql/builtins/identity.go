@@ -76,8 +76,8 @@ func AggregateByIdentity(id Identity) *scalar.Aggregate {
 // outside are functions that ask the session, the catalog or the connection, which only the gateway has.
 var outside = []func(*tables){addSystem, addCatalog, addCounters, addRandomExtensions, addAdvisoryLocks}
 
-// sentByOldBuilds also need the gateway. Their identities stay valid, because older builds put them in plans for other nodes.
-var sentByOldBuilds = []string{"default_to_database_primary_region", "pg_current_snapshot", "txid_current_snapshot"}
+// alsoOutside are the functions of other groups that need the gateway.
+var alsoOutside = []string{"default_to_database_primary_region", "pg_current_snapshot", "txid_current_snapshot"}
 
 var gatewayOnly = findGatewayOnly()
 
@@ -88,7 +88,7 @@ func findGatewayOnly() map[string]bool {
 		add(b)
 	}
 	out := map[string]bool{}
-	for _, name := range sentByOldBuilds {
+	for _, name := range alsoOutside {
 		out[name] = true
 	}
 	for name := range b.functions {

@@ -106,6 +106,7 @@ func TestFullDisksRefuseWrites(t *testing.T) {
 			f.run("CREATE ROLE operator")
 			f.run(c.free)
 			f.await("the space is free", f.allHaveSpace)
+			f.w.Sleep(time.Second) // a store publishes its level at its next tick
 			if got := f.insert(10); got != "" {
 				t.Error(got)
 			}
@@ -158,16 +159,18 @@ func TestFullDiskBesideStalledDisk(t *testing.T) {
 func TestSnapshotUsesReserveForQuorum(t *testing.T) {
 	f := newDiskFillerWith(t, map[string]int64{"raft.log.bytes": 64 << 10}, largeDisk, largeDisk, smallDisk)
 	c := f.w.Cluster
-	others := []string{"n1", "n2"}
-	cuts := []network.Effect{c.Network().Cut([]string{"n3"}, others, network.Drop), c.Network().Cut(others, []string{"n3"}, network.Drop)}
+	var cuts []network.Effect
+	for _, other := range []string{"n2", "n1"} {
+		cuts = append(cuts, c.Network().Cut([]string{"n3"}, []string{other}, network.Drop), c.Network().Cut([]string{other}, []string{"n3"}, network.Drop))
+	}
 	if got := f.insert(rowsPerSmallDisk * 9 / 32); got != "" {
 		t.Fatal(got)
 	}
 	f.w.Sleep(20 * time.Second) // the log is truncated
 	for _, cut := range cuts {
 		cut.Heal()
+		f.w.Sleep(5 * time.Second) // n3 knows that n2 is live before the leader on n1 reaches it
 	}
-	f.w.Sleep(10 * time.Second)
 	held := func() int64 { return c.Nodes()[2].Server().Store().Capacity().LogicalBytes }
 	if held() > smallDisk/8 {
 		t.Fatalf("n3 has taken %d bytes without need", held())

@@ -51,13 +51,23 @@ func (c *Conn) boundedStaleness(t env.Task, s tree.Statement, x tree.Expr) (tree
 	if now.Less(bound) {
 		return nil, sqlstate.New(sqlstate.InvalidParameterValue, "timestamp for with_min_timestamp must be less than or equal to statement_timestamp()").At(x.Position())
 	}
-	at := bound
-	if k := c.localKey(t, tree.FirstTable(s)); k != nil {
+	// The catalog is read at the same timestamp as the table, so its replica must have closed that too.
+	// Its descriptors are in table 1.
+	at := now.Add(-followerReadLag) // newer reads would go to the leaseholder
+	lower := func(k keys.Key) error {
 		br, err := c.s.cfg.DB.Batch(t, kv.Header{NotBefore: bound}, &kv.GetRequest{Key: k})
-		if err != nil {
-			return nil, err
+		if err == nil {
+			at = at.Backward(br.Timestamp).Forward(bound)
 		}
-		at = br.Timestamp.Backward(now.Add(-followerReadLag)).Forward(bound) // newer reads would go to the leaseholder
+		return err
+	}
+	if err := lower(keys.TablePrefix(1)); err != nil {
+		return nil, err
+	}
+	if k := c.localKey(t, tree.FirstTable(s), at); k == nil {
+		at = bound
+	} else if err := lower(k); err != nil {
+		return nil, err
 	}
 	return &tree.StrLit{Pos: tree.Pos(x.Position()), Value: formatHLC(at)}, nil
 }
@@ -82,11 +92,11 @@ func (c *Conn) evaluateTimestamp(t env.Task, x tree.Expr) (hlc.Timestamp, error)
 	return c.s.hlcAt(x, at)
 }
 
-// localKey returns a key of the table in the gateway's region, or nil.
-func (c *Conn) localKey(t env.Task, ref *tree.TableRef) keys.Key {
+// localKey returns a key of the table in the gateway's region, by the catalog at a time, or nil.
+func (c *Conn) localKey(t env.Task, ref *tree.TableRef, at hlc.Timestamp) keys.Key {
 	var table *catalog.Table
 	err := c.s.cfg.DB.Txn(t, func(tx *kv.TxnHandle) error {
-		if err := tx.FixTimestamp(t, c.s.cfg.Clock.Now().Add(-followerReadLag)); err != nil {
+		if err := tx.FixTimestamp(t, at); err != nil {
 			return err
 		}
 		cat, err := c.s.catalogs.Open(t, tx, &c.vars.Schema, nil)

@@ -253,6 +253,7 @@ func (m *Manager[S]) renew(t env.Task) error {
 	stop, row := false, record{Holder: m.cfg.Name}
 	if m.cfg.Epochs != nil {
 		if row.Node, row.Epoch, _ = m.cfg.Epochs.Self(); row.Epoch == 0 {
+			m.missed = true // the first heartbeat follows soon
 			return errNotLive
 		}
 	}

@@ -34,6 +34,9 @@ type Database interface {
 
 // Search is the state of the search in one run.
 type Search struct {
+	sampled bool // some overlaps were not examined
+	// IgnoresResults is set if the clients cannot have used the result of any query.
+	IgnoresResults bool
 	// OnPlace, if set, is called at each place at which a connection could be held.
 	OnPlace func(faultspec.HoldSpec, race.Arrival)
 
@@ -174,9 +177,7 @@ func (s *Search) analyze() {
 			s.gaps = append(s.gaps, "some rows were not decoded, so lost updates may be missing: "+err.Error())
 		}
 	})
-	if skipped {
-		s.gaps = append(s.gaps, fmt.Sprintf("only the first %d overlaps of the same statements were examined", race.MaxCandidates))
-	}
+	s.sampled = skipped
 	s.deadlocks = s.tracker.Deadlocks()
 	s.sharedRows = s.tracker.SharedRows()
 	s.tracker.Close()

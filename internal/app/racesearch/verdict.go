@@ -50,11 +50,11 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, goals []runs.EventCount) {
 		case p.Kind == race.Unjudged:
 			unjudged++
 			doubtful = append(doubtful, p)
-			v.Remarks.Add(topicOf(p), p.Name+" ("+p.WhyUnjudged()+")")
+			v.Remarks.Add(s.topicOf(p), p.Name+" ("+p.WhyUnjudged()+")")
 		default:
 			tolerated++
 			if p.Kind != race.StaleRead {
-				v.Remarks.Add(topicOf(p), "possible "+p.Name)
+				v.Remarks.Add(s.topicOf(p), "possible "+p.Name)
 				doubtful = append(doubtful, p)
 			}
 		}
@@ -83,6 +83,9 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, goals []runs.EventCount) {
 		}
 		goals = append(goals, goal)
 	}
+	if s.sampled { // another seed examines others
+		v.Remarks.Add(checker.NotReached, fmt.Sprintf("%s: only the first %d overlaps of the same statements were examined", Check, race.MaxCandidates))
+	}
 	for _, gap := range s.gaps {
 		v.Remarks.Add(checker.Unobserved, Check+": "+gap)
 	}
@@ -104,11 +107,11 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, goals []runs.EventCount) {
 // topicOf returns the topic of a pattern that does not fail. Two kinds occur in most correct programs with two
 // connections, and so say nothing: a write skew of statements that merely follow each other, and an overlap
 // in which no written value can stem from the outdated read.
-func topicOf(p *race.Pattern) checker.Topic {
+func (s *Search) topicOf(p *race.Pattern) checker.Topic {
 	switch {
 	case p.Kind == race.Unjudged && p.MayBeComputed():
 		return checker.UnjudgedOverlap
-	case p.Kind == race.Unjudged, p.Kind == race.WriteSkew && p.Scope == race.Consecutive:
+	case p.Kind == race.Unjudged, p.Kind == race.WriteSkew && (p.Scope == race.Consecutive || s.IgnoresResults && p.Scope != race.Transaction):
 		return checker.Detail
 	}
 	return checker.UnprovenRace

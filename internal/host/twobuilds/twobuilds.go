@@ -16,9 +16,6 @@ import (
 	"strings"
 )
 
-// Version1 is the commit of cluster version 1.
-const Version1 = "b116aa99f34bd4cf2796d1022306629946270952"
-
 // Paths relative to the module's root.
 const (
 	adapterDir = "cluster/internal/oldbuild/adapter"
@@ -55,8 +52,8 @@ func Find(dir, name string) (Commit, error) {
 	if out, err = git(c.Root, "rev-parse", "--verify", "--end-of-options", name+"^{commit}"); err != nil {
 		return c, fmt.Errorf("%s has no commit %q: check the name, or run git fetch --unshallow in a shallow clone", c.Root, name)
 	}
-	if c.Hash = strings.TrimSpace(string(out)); !c.has("internal/node") {
-		return c, fmt.Errorf("commit %.8s is older than cluster version 1: use %.8s or a later one", c.Hash, Version1)
+	if c.Hash = strings.TrimSpace(string(out)); !c.has("db/internal/support") {
+		return c, fmt.Errorf("commit %.8s has an older protocol for leases, and cannot run in one cluster with this build: use a commit that has db/internal/support", c.Hash)
 	}
 	return c, nil
 }
@@ -150,11 +147,7 @@ func (r importRewriter) rewrite(source []byte) []byte {
 
 // copyDatabase adds the commit's db and its forced paths to files, without their tests.
 func (c Commit) copyDatabase(files map[string][]byte, imports importRewriter) error {
-	args := []string{"archive", c.Hash, "db", ":!*_test.go", ":!*/testdata/*"}
-	if c.has(forcedDir) {
-		args = append(args, forcedDir)
-	}
-	archive, err := git(c.Root, args...)
+	archive, err := git(c.Root, "archive", c.Hash, "db", forcedDir, ":!*_test.go", ":!*/testdata/*")
 	if err != nil {
 		return err
 	}
@@ -180,27 +173,15 @@ func (c Commit) copyDatabase(files map[string][]byte, imports importRewriter) er
 	}
 }
 
-// copyAdapter adds those files of the adapter that fit the commit.
+// copyAdapter adds the working tree's adapter.
 func (c Commit) copyAdapter(files map[string][]byte, imports importRewriter) error {
-	fits := "//go:build version1"
-	if c.has("db/version") {
-		fits = "//go:build !version1"
-	}
-	fitsPaths := "//go:build inlinepaths"
-	if c.has(forcedDir) {
-		fitsPaths = "//go:build !inlinepaths"
-	}
 	entries, err := os.ReadDir(filepath.Join(c.Root, adapterDir))
 	for _, e := range entries {
 		content, err := os.ReadFile(filepath.Join(c.Root, adapterDir, e.Name()))
 		if err != nil {
 			return err
 		}
-		content = bytes.TrimPrefix(content, []byte(fits))
-		content = bytes.TrimPrefix(content, []byte(fitsPaths))
-		if !bytes.HasPrefix(content, []byte("//go:build")) {
-			files[path.Join(copyDir, "adapter", e.Name())] = imports.rewrite(content)
-		}
+		files[path.Join(copyDir, "adapter", e.Name())] = imports.rewrite(content)
 	}
 	return err
 }

@@ -38,28 +38,28 @@ func TestFindExplainsWhatIsMissing(t *testing.T) {
 	commit(t, root, map[string]string{"README": ""})
 	want("HEAD", "in a git checkout of simulacrum")
 	commit(t, root, map[string]string{linkFile: ""})
-	want("HEAD", "older than cluster version 1")
+	want("HEAD", "has an older protocol")
 	want("nothing", "has no commit")
 	want("--all", "has no commit")
 	t.Setenv("PATH", root)
 	want("HEAD", "needs the command git")
 }
 
-func TestOverlayHasTheCommitAndTheAdapterThatFitsIt(t *testing.T) {
+func TestOverlayHasTheCommitAndTheAdapter(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	root := t.TempDir()
 	const source = "import (\n\tk \"first/db/keys\"\n\t\"first/sim/env\"\n)\n\nconst text = \"first/db/kv\"\n"
 	commit(t, root, map[string]string{
-		"go.mod": "module first\n", linkFile: "", "internal/node/node.go": "", "db/kv/kv.go": source, "db/kv/kv_test.go": "",
-		adapterDir + "/version1.go": "//go:build version1\n", adapterDir + "/versioned.go": "//go:build !version1\n",
+		"go.mod": "module first\n", linkFile: "", "db/internal/support/doc.go": "", "db/kv/kv.go": source, "db/kv/kv_test.go": "", forcedDir + "/raft.go": "",
+		adapterDir + "/node.go": "",
 	})
 	commit(t, root, map[string]string{"db/version/version.go": "", "db/kv/kv.go": "changed"})
 	for name, want := range map[string]struct {
 		source, adapter string
 		files           int
 	}{
-		"HEAD~": {strings.Replace(source, "db/keys", copyDir+"/db/keys", 1), "version1.go", 3},
-		"HEAD":  {"changed", "versioned.go", 4},
+		"HEAD~": {strings.Replace(source, "db/keys", copyDir+"/db/keys", 1), "node.go", 5},
+		"HEAD":  {"changed", "node.go", 6},
 	} {
 		c, err := Find(filepath.Join(root, "db"), name)
 		if err != nil {
@@ -77,7 +77,7 @@ func TestOverlayOfACommitWithAnotherModulePath(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	root := t.TempDir()
 	commit(t, root, map[string]string{
-		"go.mod": "module first\n", linkFile: "", "internal/node/node.go": "",
+		"go.mod": "module first\n", linkFile: "", "db/internal/support/doc.go": "", forcedDir + "/raft.go": "",
 		"db/kv/kv.go": "import (\n\t\"first/db/keys\"\n\t\"first/sim/env\"\n)\n",
 	})
 	commit(t, root, map[string]string{
@@ -108,28 +108,18 @@ func TestOverlayHasTheForcedPathsOfTheCommit(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	root := t.TempDir()
 	commit(t, root, map[string]string{
-		"go.mod": "module first\n", linkFile: "", "internal/node/node.go": "", "db/kv/kv.go": "",
-		adapterDir + "/inlinepaths.go": "//go:build inlinepaths\n",
-		adapterDir + "/forced.go":      "//go:build !inlinepaths\nimport \"first/" + forcedDir + "\"\n",
+		"go.mod": "module first\n", linkFile: "", "db/internal/support/doc.go": "", "db/kv/kv.go": "", adapterDir + "/doc.go": "",
+		forcedDir + "/raft.go": "import \"first/db/kv\"\n",
 	})
-	commit(t, root, map[string]string{forcedDir + "/raft.go": "import \"first/db/kv\"\n"})
-	const copied = "import \"first/" + copyDir
-	for name, want := range map[string]map[string]string{
-		"HEAD~": {"adapter/inlinepaths.go": "\n"},
-		"HEAD":  {"adapter/forced.go": "\n" + copied + "/forced\"\n", "forced/raft.go": copied + "/db/kv\"\n"},
-	} {
-		c, err := Find(root, name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		replace, err := c.Overlay(root)
-		if err != nil || len(replace) != len(want)+2 { // linkFile and kv.go
-			t.Fatalf("%s: %v, %v", name, err, replace)
-		}
-		for file, content := range want {
-			if got, _ := os.ReadFile(replace[filepath.Join(root, copyDir, file)]); string(got) != content {
-				t.Errorf("%s: %s is %q, want %q", name, file, got, content)
-			}
-		}
+	c, err := Find(root, "HEAD")
+	if err != nil {
+		t.Fatal(err)
+	}
+	replace, err := c.Overlay(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := os.ReadFile(replace[filepath.Join(root, copyDir, "forced/raft.go")]); string(got) != "import \"first/"+copyDir+"/db/kv\"\n" {
+		t.Errorf("the copy of the forced paths is %q", got)
 	}
 }

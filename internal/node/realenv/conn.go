@@ -88,7 +88,7 @@ func (p *Proc) Accept(peer string, nc net.Conn) {
 		p.release(c.out.Writer)
 		return
 	}
-	_ = socket.WriteJSON(nc, socket.Reply{}) // the reader sees a failure too
+	_ = socket.WriteJSON(nc, socket.Accepted) // the reader sees a failure too
 	c.serve(nc)
 }
 

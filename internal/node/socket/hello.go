@@ -20,8 +20,16 @@ const Magic = 0xd5
 // maxJSON is the size limit of a JSON message.
 const maxJSON = 1 << 20
 
+// Protocol identifies the protocol of leases. Builds that differ in it cannot form a cluster. Those with
+// epoch leases send none.
+const Protocol = 1
+
+// ErrOtherProtocol is the refusal between builds of different protocols.
+const ErrOtherProtocol = RefusedError("the two builds have different protocols for leases: stop all nodes, and then start each with the newer build")
+
 // Hello is the first message of a connection.
 type Hello struct {
+	Protocol int `json:",omitempty"` // Dial sets it
 	From, To string
 	Cluster  uint64 `json:",omitempty"`
 	// Admin announces one administrative request in place of frames.
@@ -30,8 +38,12 @@ type Hello struct {
 
 // Reply answers a Hello.
 type Reply struct {
-	Refusal string `json:",omitempty"`
+	Protocol int    `json:",omitempty"`
+	Refusal  string `json:",omitempty"`
 }
+
+// Accepted is the reply that refuses nothing.
+var Accepted = Reply{Protocol: Protocol}
 
 // RefusedError is the refusal in a Reply.
 type RefusedError string
@@ -42,12 +54,15 @@ func (e RefusedError) Error() string { return string(e) }
 func greet(c net.Conn, h Hello) error {
 	_ = c.SetDeadline(time.Now().Add(GreetingTime))
 	var reply Reply
+	h.Protocol = Protocol
 	err := WriteJSON(c, h)
 	if err == nil {
 		reply, err = ReadJSON[Reply](c)
 	}
 	if err == nil && reply.Refusal != "" {
 		err = RefusedError(reply.Refusal)
+	} else if err == nil && reply.Protocol != Protocol {
+		err = ErrOtherProtocol
 	}
 	if err != nil {
 		c.Close()
@@ -70,10 +85,15 @@ func Dial(address string, config *tls.Config, h Hello) (net.Conn, error) {
 	return c, greet(c, h)
 }
 
-// ReadHello reads the greeting of an accepted connection. It closes c if it returns an error.
+// ReadHello reads the greeting of an accepted connection, and refuses a peer of another protocol. It closes c
+// if it returns an error.
 func ReadHello(c net.Conn) (Hello, error) {
 	_ = c.SetReadDeadline(time.Now().Add(GreetingTime))
 	h, err := ReadJSON[Hello](c)
+	if err == nil && h.Protocol != Protocol {
+		_ = WriteJSON(c, Reply{Refusal: string(ErrOtherProtocol)}) // the connection ends either way
+		err = ErrOtherProtocol
+	}
 	if err != nil {
 		c.Close()
 		return h, err

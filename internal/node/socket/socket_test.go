@@ -98,3 +98,24 @@ func TestWriterReportsItsBacklog(t *testing.T) {
 	}
 	<-emptied
 }
+
+// Builds with epoch leases send no protocol.
+func TestOtherProtocolIsRefused(t *testing.T) {
+	older, newer := net.Pipe()
+	go func() { _, _ = ReadHello(newer) }()
+	if err := WriteJSON(older, Hello{From: "a", To: "b"}); err != nil {
+		t.Fatal(err)
+	}
+	if reply, err := ReadJSON[Reply](older); err != nil || reply.Refusal != string(ErrOtherProtocol) {
+		t.Errorf("an older dialer got %+v, %v", reply, err)
+	}
+
+	older, newer = net.Pipe()
+	go func() {
+		_, _ = ReadJSON[Hello](older)
+		_ = WriteJSON(older, Reply{})
+	}()
+	if err := greet(newer, Hello{}); err != ErrOtherProtocol {
+		t.Errorf("a dial of an older node returned %v", err)
+	}
+}

@@ -122,7 +122,8 @@ var importRules = []importRule{
 // smaller number. A room that is not named may be imported by db/server alone.
 var layers = map[string]int{
 	"db/codec": 0, "db/rules": 0, "db/version": 0, "db/hlc": 1, "db/keys": 2, "db/internal": 2, "db/kv": 3, "db/rpc": 4, "db/storage": 5, "db/mvcc": 6,
-	"db/concurrency": 7, "db/placement": 8, "db/gossip": 9, "db/liveness": 10, "db/batcheval": 11, "db/replica": 12, "db/store": 13,
+	"db/internal/support": 6,
+	"db/concurrency":      7, "db/placement": 8, "db/gossip": 9, "db/liveness": 10, "db/batcheval": 11, "db/replica": 12, "db/store": 13,
 	"db/kvclient": 14, "db/session": 15, "db/sql": 15, "db/server": 20,
 }
 
@@ -246,8 +247,11 @@ func isLibrary(name string) bool {
 	return first != "." && strings.Contains(first, ".")
 }
 
-// dbRoom is the room of db that a module-relative path lies in, such as "db/sql".
+// dbRoom returns the layer of db that a module-relative path lies in, such as "db/sql".
 func dbRoom(rel string) string {
+	if _, listed := layers[rel]; listed {
+		return rel
+	}
 	parts := strings.SplitN(rel, "/", 3)
 	if len(parts) < 2 || parts[0] != "db" {
 		return ""

@@ -66,7 +66,7 @@
 // The scenarios of the header are swept too, each as long as the table's best, so that a known catch does
 // not depend on the table's sample. -choose coverage or -choose patch uses only one of the two sources.
 // Other patches, and -explain, -search and -from, use the header alone. The patches in
-// the folder upgrades need -from b116aa99.
+// the folder upgrades need -from HEAD.
 //
 // In the printed table, "runs" counts the runs until a check failed, and "scenario" made the catch.
 // -record writes that scenario into the patch.

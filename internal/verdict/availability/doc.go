@@ -1,13 +1,16 @@
-// Package availability decides which requests a replicated system had to serve while faults lasted,
-// and whether it served them in time.
+// Package availability judges the service that the clients of a replicated system got.
 //
-// The unit is a range and a gateway. Service is due if the gateway is healthy, a majority of the
-// range's voters are healthy and connected to one another, and the gateway reaches one of them.
+//	history --> units: waits by gateway and kind, by client, by key --> outages (package checker)
+//	                                                                       |
+//	faults that had an effect, voters, timers --> what each outage may last --> Report
 //
-//	nemesis.Health, voters --> Model.Excuse --> when service was due ---.
-//	requests of each unit ----------------------------------------------+--> Model.Judge --> Report
-//	faults, each with the bounds that its timers give ------------------'
+// Three rules apply.
 //
-// A wait lasts from a unit's first unanswered request to its next answer, and counts only while
-// service is due. It is late if it outlasts the bounds of all faults that can have caused it.
+//  1. An outage ends within the bound of the system's timers, counted from the last start or end of a
+//     fault that concerns it.
+//  2. A half-broken node does no more harm than a dead one. An outage that only such nodes can explain is a
+//     Suspect, which a twin run decides.
+//  3. Under faults that slow a majority, the bound grows with the delays that the simulator measured.
+//
+// Nothing here asks the system under test why it did not serve.
 package availability

@@ -5,201 +5,197 @@ import (
 	"slices"
 	"time"
 
+	"simulacrum/checker"
+	"simulacrum/checker/history"
 	"simulacrum/nemesis"
 )
 
-// Outage is a wait of one unit.
+// Outage is a time in which a unit was served at under half of its usual rate.
 type Outage struct {
-	Period
+	checker.Outage
 	Unit *Unit
-	// Fault is its likely cause, or nil.
-	Fault *Fault
-	// Deadline is when a late outage should have ended.
+	// Fault is the last that began before the deadline and concerns the unit, or nil.
+	Fault *nemesis.Disruption
+	// Deadline is when the outage should have ended, or Forever.
 	Deadline time.Duration
-	// Excuse is the rule that excuses it, if any.
-	Excuse string
 }
 
 // Failover is what one fault has cost.
 type Failover struct {
-	*Fault
-	// Longest is its longest outage in which service was due. Its Unit is nil if there was none.
-	Longest Outage
+	*nemesis.Disruption
+	// Bound is how long requests may wait after its start.
+	Bound time.Duration
+	// Longest is the longest wait of any client that overlaps that time.
+	Longest checker.Wait
 	// Judged reports whether the fault outlasted its bound, and requests then had to be served.
 	Judged bool
 }
 
 // Report is the result of Model.Judge.
 type Report struct {
-	Failovers []Failover // one for each fault
+	Failovers []Failover // for each fault that disables or delays something
 	Late      []Outage   // in order of their deadlines
-	Excused   []Outage   // the longest under each rule, longest first
-	Slow      []Slowdown
+	Suspects  []Suspect  // likewise
+	// Excused is the longest outage that exceeded the bound, but was not late. Its Unit is nil if there is none.
+	Excused Outage
 
-	healed time.Duration
+	model *Model
 }
 
-// service identifies the reads or the writes of a range, through all gateways.
-type service struct {
-	of     *Range
-	writes bool
-}
-
-// judge accumulates a Report.
-type judge struct {
-	*Model
-	report  *Report
-	grace   []Period
-	answers map[service][]time.Duration // sorted; looked up only
-}
-
-// Judge compares the waits of all units with their bounds.
-func (m *Model) Judge(units []*Unit) *Report {
-	j := &judge{Model: m, report: &Report{healed: m.Healed}, grace: m.grace(), answers: map[service][]time.Duration{}}
-	for i := range m.Faults {
-		j.report.Failovers = append(j.report.Failovers, Failover{Fault: &m.Faults[i]})
-	}
+// Judge compares the outages in a history with their bounds.
+func (m *Model) Judge(h *history.History) *Report {
+	r := &Report{model: m}
+	units := m.units(h)
 	for _, u := range units {
-		s := service{u.Range, u.Writes}
-		j.answers[s] = append(j.answers[s], u.answers()...)
-	}
-	for _, u := range units {
-		slices.Sort(j.answers[service{u.Range, u.Writes}])
-		for _, w := range m.waits(u) {
-			j.judgeWait(u, w)
+		var allowed []Period
+		for i, each := range u.Outages(int64(min(u.Bound, m.Starvation)), 0) {
+			if i == 0 {
+				allowed = m.allowed(u)
+			}
+			r.judge(Outage{Outage: each, Unit: u}, allowed, h)
 		}
 	}
-	for i := range j.report.Failovers {
-		f := &j.report.Failovers[i]
-		f.Judged = f.Judged || j.wasTested(f.Fault, units)
-	}
-	j.report.Slow = m.slowdowns(units)
-	slices.SortStableFunc(j.report.Late, func(a, b Outage) int { return cmp.Compare(a.Deadline, b.Deadline) })
-	slices.SortStableFunc(j.report.Excused, func(a, b Outage) int { return cmp.Compare(b.Length(), a.Length()) })
-	return j.report
+	slices.SortStableFunc(r.Late, func(a, b Outage) int { return cmp.Compare(a.Deadline, b.Deadline) })
+	slices.SortStableFunc(r.Suspects, func(a, b Suspect) int { return cmp.Compare(a.Deadline, b.Deadline) })
+	r.addFailovers(h)
+	return r
 }
 
-// judgeWait divides a wait where its excuse changes, and records each part.
-func (j *judge) judgeWait(u *Unit, w wait) {
-	for rest := j.during(w.whole()); len(rest) > 0; {
-		excuse, n := rest[0].excuse(u.Range, u.Gateway), 1
-		for n < len(rest) && rest[n].excuse(u.Range, u.Gateway) == excuse {
-			n++
-		}
-		part := w.within(Period{rest[0].From, rest[n-1].To})
-		rest = rest[n:]
-		switch {
-		case len(part) == 0:
-		case excuse == "":
-			j.judgeDueWait(u, part)
-		default:
-			j.noteExcused(Outage{Period: part.whole(), Unit: u, Excuse: excuse})
-		}
-	}
-}
-
-func (j *judge) judgeDueWait(u *Unit, w wait) {
-	o := Outage{Period: w.whole(), Unit: u, Deadline: Forever}
-	if w.length() > j.Brief {
-		lastServed, floor := lastBy(j.answers[service{u.Range, u.Writes}], o.From), j.Brief
-		if j.isResuming(u, o.From, lastServed) {
-			floor = j.Resume
-		}
-		o.Deadline = j.lateAt(w, floor, lastServed, j.grace)
-	}
-	isLate := o.Deadline < Forever
-	if cause := j.causeOf(Period{o.From, min(o.To, o.Deadline)}); cause != nil {
-		o.Fault = cause.Fault
-		cause.Judged = cause.Judged || isLate
-		if o.Length() > cause.Longest.Length() {
-			cause.Longest = o
-		}
-	}
-	switch {
-	case isLate:
-		j.report.Late = append(j.report.Late, o)
-	case o.Fault != nil && w.length() > o.Fault.Failover:
-		o.Excuse = "other faults, or the end of this one, started the bound again"
-		if o.Fault.Impact == nemesis.Unbounded {
-			o.Excuse = o.Fault.Kind.String()
-		}
-		j.noteExcused(o)
-	}
-}
-
-// isResuming reports whether a unit may still be starting at a time, or recovering from an excused
-// outage. That is over once it has been served, or Resume has passed and its range has served others.
-func (j *judge) isResuming(u *Unit, at, rangeServed time.Duration) bool {
-	since := max(lastBy(u.answers(), at), min(rangeServed, at-j.Resume))
-	if since <= 0 && at < j.Resume {
-		return true
-	}
-	return slices.ContainsFunc(j.during(Period{since, at}), func(x *instant) bool { return x.excuse(u.Range, u.Gateway) != "" })
-}
-
-// lastBy returns the last of sorted times that is not after t, or 0.
-func lastBy(times []time.Duration, t time.Duration) time.Duration {
-	if i, _ := slices.BinarySearch(times, t+1); i > 0 {
-		return times[i-1]
-	}
-	return 0
-}
-
-// causeOf returns the fault with the longest bound among those that were active during a wait, or else
-// among those that had just ended. It returns nil if there is none.
-func (j *judge) causeOf(p Period) (cause *Failover) {
-	rank := func(f *Failover) time.Duration {
-		if max(f.To, f.From+f.Failover) > p.From {
-			return Forever + f.Failover
-		}
-		return f.Failover
-	}
-	for i := range j.report.Failovers {
-		f := &j.report.Failovers[i]
-		isNear := f.From < p.To && f.over() > p.From
-		if isNear && (cause == nil || rank(f) >= rank(cause)) {
-			cause = f
-		}
-	}
-	return cause
-}
-
-func (j *judge) noteExcused(o Outage) {
-	if o.Length() <= j.Brief || o.Excuse == unknownRange {
+// judge records an outage as late, suspect or excused.
+func (r *Report) judge(o Outage, allowed []Period, h *history.History) {
+	m := r.model
+	if o.Deadline = min(m.deadline(o, allowed, (*instant).worstDelay), m.deadlineAfterHealing(o)); o.Deadline < Forever {
+		o.Fault = m.causeOf(o)
+		r.Late = append(r.Late, o)
 		return
 	}
-	all := &j.report.Excused
-	switch i := slices.IndexFunc(*all, func(e Outage) bool { return e.Excuse == o.Excuse }); {
-	case i < 0:
-		*all = append(*all, o)
-	case o.Length() > (*all)[i].Length():
-		(*all)[i] = o
+	if o.Deadline = m.deadline(o, allowed, (*instant).neededDelay); o.Deadline < Forever && o.Unit.Interval > 0 {
+		o.Fault = m.causeOf(o)
+		if s, found := m.suspect(o, h); found {
+			r.Suspects = append(r.Suspects, s)
+			return
+		}
+	}
+	if o.Deadline = Forever; o.Waited() > max(r.Excused.Waited(), int64(o.Unit.Bound)) {
+		r.Excused = o
 	}
 }
 
-// wasTested reports whether a request was served after a fault's bound, at a time when it had to be.
-// The fault must still have been active. A momentary one must have been the last within its bound.
-func (j *judge) wasTested(f *Fault, units []*Unit) bool {
-	tested := Period{f.From + f.Failover, f.To}
-	if f.Momentary && !j.changesIn(Period{f.To + 1, tested.From + j.Brief}) {
-		tested.To = tested.From + f.Failover
-	}
-	isUnbounded := func(other Fault) bool {
-		return other.FirstUse >= Forever && other.From <= tested.From && other.over() >= tested.To
-	}
-	if !f.Effective || tested.Length() <= 0 || slices.ContainsFunc(j.Faults, isUnbounded) {
-		return false
-	}
-	for _, u := range units {
-		first, _ := slices.BinarySearchFunc(u.Requests, tested.From, func(q Request, t time.Duration) int { return cmp.Compare(q.From, t) })
-		for _, q := range u.Requests[first:] {
-			if q.From >= tested.To {
-				break
-			}
-			if _, inGrace := periodAt(j.grace, q.From); q.Served && !inGrace && j.Excuse(u.Range, u.Gateway, q.From) == "" {
-				return true
+// allowed returns the sorted periods in which the scenario or a reaction to a fault may keep a unit waiting.
+func (m *Model) allowed(u *Unit) (merged []Period) {
+	all := slices.Clone(m.Excused)
+	for i := range m.Faults {
+		if f := &m.Faults[i]; m.concerns(f, u) {
+			start, end := m.reactions(f)
+			end.From = m.recoveredAt(f)
+			if all = append(all, start); end.Length() > 0 {
+				all = append(all, end)
 			}
 		}
 	}
-	return false
+	slices.SortFunc(all, func(a, b Period) int { return cmp.Compare(a.From, b.From) })
+	for _, p := range all {
+		merged = AppendPeriod(merged, p)
+	}
+	return merged
+}
+
+// deadline returns when an outage had lasted for its bound, and for the time of one request outside the
+// allowed periods. It returns Forever if it ended before. delayOf says how long each step may take; the
+// time of an instant counts for so much less as that lengthens the bound.
+func (m *Model) deadline(o Outage, allowed []Period, delayOf func(*instant, Route) time.Duration) time.Duration {
+	const step = 50 * time.Millisecond
+	bound, beyond := o.Unit.Bound, m.Request
+	if o.Unit.isShare { // the others are served first
+		beyond = bound / 2
+	}
+	var age, unexplained time.Duration
+	for i, part := range o.Parts {
+		if i > 0 && time.Duration(part.From-o.Parts[i-1].To) > bound { // nobody asked, so service may have been back
+			age, unexplained = 0, 0
+		}
+		for _, x := range m.during(periodOf(part)) {
+			delay := delayOf(x, o.Unit.Route)
+			if delay == Forever || m.ClientTimeout > 0 && requestSteps*delay > m.ClientTimeout {
+				continue
+			}
+			scaled := func(d, limit time.Duration) time.Duration {
+				return d * (limit / time.Millisecond) / ((limit+2*requestSteps*delay)/time.Millisecond + 1)
+			}
+			for t, end := max(x.From, time.Duration(part.From)), min(x.To, time.Duration(part.To)); t < end; t += step {
+				for len(allowed) > 0 && allowed[0].To <= t {
+					allowed = allowed[1:]
+				}
+				d := min(step, end-t)
+				age += scaled(d, bound)
+				if len(allowed) > 0 && allowed[0].From <= t {
+					continue
+				}
+				if unexplained += scaled(d, beyond); age > bound && unexplained > beyond {
+					return t
+				}
+			}
+		}
+	}
+	return Forever
+}
+
+// deadlineAfterHealing returns the time by which all must be served again after the faults have healed, if an
+// outage without any success lasted from the healing until then. Otherwise it returns Forever. A scenario may
+// choose a time that is shorter than the system's timers.
+func (m *Model) deadlineAfterHealing(o Outage) time.Duration {
+	due := Period{m.Healed, m.Healed + m.Starvation}
+	covers := func(w checker.Window) bool { return time.Duration(w.From) <= due.From && due.To < time.Duration(w.To) }
+	if o.Successes > 0 || o.Unit.Bound > max(m.Bound(), m.Starvation) || !slices.ContainsFunc(o.Parts, covers) || slices.ContainsFunc(m.Excused, due.overlaps) ||
+		m.during(due)[0].neededDelay(o.Unit.Route) == Forever {
+		return Forever
+	}
+	return due.To
+}
+
+// causeOf returns the last fault that concerns an outage, and was active between its start and its deadline.
+func (m *Model) causeOf(o Outage) *nemesis.Disruption {
+	for i := len(m.Faults) - 1; i >= 0; i-- {
+		f := &m.Faults[i]
+		start, end := m.reactions(f)
+		if f.From <= o.Deadline && max(start.To, end.To, f.To) >= time.Duration(o.From) && m.concerns(f, o.Unit) {
+			return f
+		}
+	}
+	return nil
+}
+
+// addFailovers adds the longest wait at the start of each fault, and whether service was due after its bound.
+func (r *Report) addFailovers(h *history.History) {
+	m := r.model
+	for i := range m.Faults {
+		if f := &m.Faults[i]; f.Impact != nemesis.Holding {
+			start, _ := m.reactions(f)
+			r.Failovers = append(r.Failovers, Failover{Disruption: f, Bound: max(start.Length()+m.Request, m.Bound())})
+		}
+	}
+	allowed := m.allowed(&Unit{})
+	checker.Waits(h, int64(m.End), func(op *history.Op, waits []checker.Wait) {
+		call := time.Duration(op.Call)
+		isDue := func() bool {
+			return !slices.ContainsFunc(allowed, func(p Period) bool { return p.contains(call) }) &&
+				m.during(Period{call, call})[0].neededDelay(Route{}) < Forever
+		}
+		for i := range r.Failovers {
+			f := &r.Failovers[i]
+			if time.Duration(waits[len(waits)-1].To) < f.From {
+				break
+			}
+			for _, w := range waits {
+				if w.Length() > f.Longest.Length() && periodOf(w.Window).overlaps(Period{f.From, f.From + f.Bound}) {
+					f.Longest = w
+				}
+			}
+			tested := Period{f.From + f.Bound, f.To}
+			if f.From == f.To { // it is momentary
+				tested.To = tested.From + f.Bound
+			}
+			f.Judged = f.Judged || !m.OnlyStarvation && tested.contains(call) && isDue()
+		}
+	})
 }

@@ -1,16 +1,16 @@
 package availability
 
 import (
-	"math"
 	"slices"
 	"sort"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/nemesis"
 )
 
-// Forever is later than any time of a run, and can be added to itself.
-const Forever = time.Duration(math.MaxInt64 / 4)
+// Forever is later than any time of a run.
+const Forever = nemesis.Forever
 
 // Period is the virtual time [From, To).
 type Period struct{ From, To time.Duration }
@@ -19,6 +19,10 @@ type Period struct{ From, To time.Duration }
 func (p Period) Length() time.Duration { return p.To - p.From }
 
 func (p Period) contains(t time.Duration) bool { return p.From <= t && t < p.To }
+
+func (p Period) overlaps(o Period) bool { return p.From < o.To && o.From < p.To }
+
+func periodOf(w checker.Window) Period { return Period{time.Duration(w.From), time.Duration(w.To)} }
 
 // AppendPeriod adds a period to sorted ones, and joins it with the last if they touch.
 func AppendPeriod(all []Period, p Period) []Period {
@@ -29,97 +33,64 @@ func AppendPeriod(all []Period, p Period) []Period {
 	return append(all, p)
 }
 
-// periodAt returns the one of sorted, disjoint periods that contains t.
-func periodAt(all []Period, t time.Duration) (p Period, found bool) {
-	i := sort.Search(len(all), func(i int) bool { return all[i].To > t })
-	if i == len(all) || all[i].From > t {
-		return Period{}, false
-	}
-	return all[i], true
-}
-
-// Range is a set of keys that one group of voters replicates.
-type Range struct {
-	Name string
-	// System marks a range that all others depend on.
-	System bool
-	// Idle marks a range that got no request, so that its outage excuses no client.
-	Idle bool
-	// Voters has its configurations. They overlap in a joint configuration, and where the time of a
-	// change is not known exactly. Each of them then needs a majority.
-	Voters []Voters
-}
-
-// Voters are the nodes that voted for a range during a period.
+// Voters are the nodes that voted for a range during a period. Those of one range overlap in a joint
+// configuration, and where the time of a change is not known exactly. Each then needs a majority.
 type Voters struct {
 	Period
-	Nodes []string
-	// Absent are those whose replica could not vote, for example while it restarted after a fault.
+	// Range is the range's ID, and Start and End are its keys. An empty End is beyond all keys.
+	Range      int64
+	Start, End string
+	// System marks a range that all others depend on.
+	System bool
+	Nodes  []string
+	// Absent are those whose disks were lost or had no space.
 	Absent []string
 }
 
-// Fault is an occurrence of a fault, with the time that the system may need for it.
-type Fault struct {
-	nemesis.Disruption
-	// Failover and Rejoin are how long requests may wait after its start and after its end.
-	Failover, Rejoin time.Duration
-	// FirstUse is how long any later request may wait. An idle range notices a fault only then.
-	FirstUse time.Duration
+func (v *Voters) hasKey(key string) bool { return v.Start <= key && (v.End == "" || key < v.End) }
+
+// Timers are the times that a system needs. They come from its settings.
+type Timers struct {
+	// Request is how long a request may take if it meets no time-out. It adds to each of the next six.
+	Request time.Duration
+	// Election follows the removal of a leader, and Failover the loss of a node.
+	Election, Failover time.Duration
+	// Restart follows the start of a process, and Redial the repair of a link.
+	Restart, Redial time.Duration
+	// LostGateway and LostClient are how long the locks of a transaction outlive each. They are 0 without locks.
+	LostGateway, LostClient time.Duration
+	// Starvation is how long one client or one key may go unserved while others are served.
+	Starvation time.Duration
+	// RoundTrip is the longest between two nodes without faults.
+	RoundTrip time.Duration
+	// ClientTimeout is when clients give up, or 0.
+	ClientTimeout time.Duration
 }
 
-// over returns when the system must have got over the fault.
-func (f *Fault) over() time.Duration { return max(f.From+f.Failover, f.To+f.Rejoin) }
+// Bound returns how long an outage may last.
+func (t Timers) Bound() time.Duration { return t.Failover + t.Request }
+
+// A request takes up to requestSteps round trips or syncs in a row, and a failover as many again.
+const requestSteps = 16
 
 // Model describes one run. Its fields must not change after the first call of a method.
 type Model struct {
+	Timers
 	Topology nemesis.Topology
-	Health   []nemesis.Health
-	Ranges   []*Range
-	Faults   []Fault // in order of their start
+	Faults   []nemesis.Disruption // in order of their start
+	Voters   []Voters
+	// KeyOf maps a key of the history to one of the ranges. If it is nil, each request needs all ranges.
+	KeyOf func(string) string
+	// Excused are the periods in which the scenario itself may keep any request waiting, such as the start-up.
+	Excused []Period
+	// Healed is when all faults ended, and End when the clients stopped.
+	Healed, End time.Duration
+	// MayRefuse is set if some members may refuse requests by design.
+	MayRefuse bool
+	// OnlyStarvation is set if the run has faults or delays that are not in Faults.
+	OnlyStarvation bool
 
-	// Healed is when all faults ended.
-	Healed time.Duration
-	// Recovered, if not 0, ends a time after Healed in which no wait is late.
-	Recovered time.Duration
-	// Limit bounds a wait that is near no fault.
-	Limit time.Duration
-	// Suspect is how long after its failure a store receives no replicas.
-	Suspect time.Duration
-	// Resume bounds a wait that follows a time in which service was not due.
-	Resume time.Duration
-	// Brief is the length of a wait that is no sign of an outage.
-	Brief time.Duration
-	// RoundTrip is the longest between two nodes without faults.
-	RoundTrip time.Duration
-
-	// Direct is set for a system that does not route requests around a broken link.
-	Direct bool
-	// SystemPlaced is set if the user has placed the system ranges, and so chosen what they survive.
-	SystemPlaced bool
-	// Busy are the sorted periods in which requests of an operator were in progress.
-	Busy []Period
-
-	instants []*instant // one for each period in which neither the health nor any voters change
-}
-
-// The rules that excuse an outage.
-const (
-	unhealthyGateway = "the gateway was not healthy"
-	noMajority       = "no majority of the voters was healthy and connected"
-	unreachable      = "the gateway reached no voter of the majority"
-	systemLost       = "a system range was out of reach, after a failure that no table was configured to survive"
-	indirect         = "links between healthy members were broken, and the system need not route around them"
-	operatorBusy     = "a request of the operator was in progress"
-	unknownRange     = "the range did not exist"
-)
-
-// AnyGateway stands for the gateway of a client that can choose among all.
-const AnyGateway = ""
-
-// Excuse returns the rule under which a gateway need not be served by a range at a time. It returns
-// "" if service is due.
-func (m *Model) Excuse(r *Range, gateway string, at time.Duration) string {
-	return m.during(Period{at, at + 1})[0].excuse(r, gateway)
+	instants []*instant // one for each period in which neither the faults nor any voters change
 }
 
 // during returns the instants that overlap a period.
@@ -128,38 +99,79 @@ func (m *Model) during(p Period) []*instant {
 		m.divide()
 	}
 	first := sort.Search(len(m.instants), func(i int) bool { return m.instants[i].To > p.From })
-	end := sort.Search(len(m.instants), func(i int) bool { return m.instants[i].From >= p.To })
-	return m.instants[first:max(first, end)]
+	end := sort.Search(len(m.instants), func(i int) bool { return m.instants[i].From >= max(p.To, p.From+1) })
+	return m.instants[first:end]
 }
 
-// divide splits the time wherever an input of the rule changes.
+// HasMajority reports whether a gateway reaches a majority of every range throughout a period.
+func (m *Model) HasMajority(gateway string, p Period) bool {
+	return !slices.ContainsFunc(m.during(p), func(x *instant) bool { return x.neededDelay(Route{Gateway: gateway}) == Forever })
+}
+
+// divide splits the time wherever a fault or the voters of a range change.
 func (m *Model) divide() {
 	edges := []time.Duration{0, Forever}
-	for _, h := range m.Health {
-		edges = append(edges, min(h.From, Forever))
-	}
 	for _, f := range m.Faults {
-		edges = append(edges, f.From)
+		edges = append(edges, f.From, m.recoveredAt(&f))
 	}
-	for _, p := range m.Busy {
-		edges = append(edges, p.From, p.To)
-	}
-	var system []*Range
-	for _, r := range m.Ranges {
-		for _, v := range r.Voters {
-			edges = append(edges, v.From, v.To)
-		}
-		if r.System {
-			system = append(system, r)
-		}
+	for _, v := range m.Voters {
+		edges = append(edges, v.From, v.To)
 	}
 	slices.Sort(edges)
 	edges = slices.Compact(edges)
-	health, nodes := m.Health, m.Topology.All()
 	for i, from := range edges[:len(edges)-1] {
-		for health[0].To <= from {
-			health = health[1:]
-		}
-		m.instants = append(m.instants, &instant{Period: Period{from, edges[i+1]}, model: m, health: &health[0], nodes: nodes, system: system})
+		m.instants = append(m.instants, &instant{Period: Period{from, edges[i+1]}, model: m})
 	}
+}
+
+// reactions returns the periods in which the system may be reacting to the start and the end of a fault.
+// A fault that delays little, or is soon over, earns no more than a multiple of that.
+func (m *Model) reactions(f *nemesis.Disruption) (start, end Period) {
+	reach := f.To - f.From
+	if f.Impact == nemesis.Delaying && f.Delay < Forever {
+		reach = min(reach, requestSteps*f.Delay)
+	}
+	failover, rejoin := m.LostClient, time.Duration(0)
+	hitsNode := slices.ContainsFunc(m.Topology.All(), func(p nemesis.Place) bool { return f.Involves(p.Name) })
+	if hitsNode {
+		failover, rejoin = max(m.Failover, m.LostGateway), m.Election
+	}
+	if f.Links != nil {
+		failover, rejoin = max(failover, m.LostClient), rejoin+m.Redial
+	}
+	switch {
+	case f.Impact == nemesis.Announced:
+		return Period{f.From, f.From + m.Request}, Period{}
+	case f.Impact == nemesis.Deposing:
+		return Period{f.From, f.From + m.Election}, Period{f.To, f.To + m.Election}
+	case f.Impact == nemesis.Holding:
+		return Period{f.From, f.To}, Period{f.To, f.To + min(2*reach, failover)}
+	case f.MayRestart() && hitsNode:
+		return Period{f.From, f.From + failover}, Period{f.To, f.To + m.Restart}
+	case f.MayRestart():
+		return Period{f.From, f.From + failover}, Period{}
+	}
+	return Period{f.From, f.From + min(3*reach, failover)}, Period{f.To, f.To + min(2*reach, rejoin)}
+}
+
+// recoveredAt returns when the nodes and links that a fault has disabled count again. Their return excuses
+// nothing as long as the others are a majority. After healing, it is a reaction like any other.
+func (m *Model) recoveredAt(f *nemesis.Disruption) time.Duration {
+	if _, end := m.reactions(f); f.Disables() {
+		return max(f.To, min(end.To, m.Healed))
+	}
+	return f.To
+}
+
+// concerns reports whether a fault acts on something that the requests of a unit need.
+func (m *Model) concerns(f *nemesis.Disruption, u *Unit) bool {
+	if m.LostGateway > 0 || u.key == "" || f.Endpoints == nil && f.Links == nil || f.Range == 0 && f.Involves(u.Gateway) {
+		return true // any request can meet the lock of a transaction that the fault has hit
+	}
+	return slices.ContainsFunc(m.Voters, func(v Voters) bool {
+		if !u.needs(&v) || f.Range != 0 {
+			return u.needs(&v) && v.Range == f.Range
+		}
+		return v.From <= f.To && f.From <= v.To && slices.ContainsFunc(v.Nodes, f.Involves)
+	})
 }

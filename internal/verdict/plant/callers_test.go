@@ -14,7 +14,7 @@ import (
 func needsNoAnomaly() []string {
 	return []string{
 		// These measure progress, and do not look at results.
-		"checker.Vacuity", "checker.LivenessByKind", "checker.Availability",
+		"checker.Vacuity", "checker.Liveness", "checker.LivenessByKind", "checker.Availability",
 		// This only counts, and never fails.
 		"txn.CausalReverse",
 	}

@@ -306,10 +306,7 @@ func (p *page) places(r *Report) {
 	})
 	s.MoreOutages, s.MoreMoves = len(r.Places.Outages)-len(s.Outages), r.Places.MoreMoves+len(r.Places.Moves)-len(s.Moves)
 	for _, rec := range r.Places.Recoveries {
-		row := recoveryRow{What: rec.What, Loss: rec.Name, At: moment(rec.At), Waited: "never recovered", Key: rec.Key, Restored: "none was missing"}
-		if rec.Served != history.Never {
-			row.Waited = millis(rec.Served)
-		}
+		row := recoveryRow{What: rec.What, Loss: rec.Name, At: moment(rec.At), Waited: millis(rec.Served), Key: rec.Key, Restored: "none was missing"}
 		switch rec.Restored {
 		case 0:
 		case history.Never:

@@ -22,7 +22,7 @@ func samplePlaces(rep *Report) *Places {
 		Moves:      []Move{{9e9, "r3", "split", "r3 begins at \"m\"", ""}, {12e9, "r3", "allocator", "s1: rebalance +s9 voter, -s1 voter: done", "diversity; diversity 0.92 -> diversity 1.00"}},
 		Tree:       []Leaf{{"r1", "/Min", "/Table", 3, []string{"(n1,s1):1", "(n4,s4):2", "(n7,s7):3"}, "n1", 4000, true}, {"r2", "/Table", "/Max", 1, []string{"(n1,s1):1"}, "", 70, false}},
 		Earlier:    []Tree{{20e9, []Leaf{{"r1", "/Min", "/Max", 1, []string{"n1", "n8 (learner)"}, "n8", 3000, true}}}},
-		Recoveries: []checker.Recovered{{Loss: checker.Loss{Name: "power-loss region:eu-west", What: "region", At: 40e9, Restored: 52e9}, Served: 6.1e9, Key: "key k05"}, {Loss: checker.Loss{Name: "crash n2", What: "node", At: 8e9}, Served: history.Never, Key: "key k01"}},
+		Recoveries: []checker.Recovered{{Name: "power-loss region:eu-west", What: "region", At: 40e9, Restored: 52e9, Served: 6.1e9, Key: "key k05"}, {Name: "crash n2", What: "node", At: 8e9, Served: 9e9, Key: "key k01"}},
 	}
 	for at := int64(0); at < 80e9; at += 1e9 {
 		m := Moment{At: at, Ranges: 20}
@@ -56,7 +56,7 @@ func TestPlaces(t *testing.T) {
 	page = []byte(html.UnescapeString(string(page)))
 	for _, want := range []string{"n9, 0 s to 30 s: not part of the cluster", "n2, 8 s to 14 s: down", "n1, 0 s to",
 		"ranges, 0 s to 40 s: 0 of 20 under-replicated", "ranges, 40 s to 49 s: 5 of 20 under-replicated, 1 without a quorum", "ranges, 49 s to 52 s: 5 of 20 under-replicated, 0 without",
-		"2 of 3 voters missing: n4 (power lost)", "diversity 0.92 -> diversity 1.00", "power-loss region:eu-west", "never recovered", "after 12.0 s", "2 ranges at the end", "1 ranges at 20 s", "n1 n8 (learner)", `<td>r</td><td>yes</td><td class="n">31</td><td class="n">0</td><td class="n">8</td><td class="n">13.4</td>`, `n4 <small title="zone a">a</small>`} {
+		"2 of 3 voters missing: n4 (power lost)", "diversity 0.92 -> diversity 1.00", "power-loss region:eu-west", "after 12.0 s", "2 ranges at the end", "1 ranges at 20 s", "n1 n8 (learner)", `<td>r</td><td>yes</td><td class="n">31</td><td class="n">0</td><td class="n">8</td><td class="n">13.4</td>`, `n4 <small title="zone a">a</small>`} {
 		if !bytes.Contains(page, []byte(want)) {
 			t.Errorf("the page does not say %q", want)
 		}

@@ -112,6 +112,6 @@ func sample(ops int) *Report {
 	rep.Costs = []Cost{{"r", false, 9120, 801, 2, 1.98, 64}, {"r", true, 31, 0, 8, 13.4, 40}}
 	rep.Places = samplePlaces(rep)
 	rep.Verdicts = append(res.Verdicts, checker.Vacuity(h, []checker.Want{{F: history.Read, Min: 100}, {F: history.Write, Min: 100}}), checker.Availability(h, nil, history.Never),
-		checker.Liveness(71e9, 10e9, checker.FirstSuccessByKey(h, 71e9, 10e9, []string{"k00", "k01", "k02"})))
+		checker.Liveness(h, 71e9, []string{"k00", "k01", "k02"}))
 	return rep
 }

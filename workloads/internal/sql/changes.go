@@ -93,7 +93,7 @@ func (w *changes) change(t env.Task, c *driver.Client, x *changing) {
 	want := s.Codes(before)
 	x.been = append(x.been, after)
 	x.lost = true // until the answer comes: the client may die here
-	code, ok := w.ask(t, c, s.SQL, func() []string {
+	code, ok := w.ask(t, c, history.SchemaChange, s.SQL, func() []string {
 		if before.Gone {
 			return want
 		}
@@ -111,7 +111,7 @@ func (w *changes) change(t env.Task, c *driver.Client, x *changing) {
 	}
 	x.lost = false
 	if before.Gone && code == ddl.OK {
-		w.ask(t, c, ddl.Fill(before.Name).SQL, func() []string { return []string{ddl.OK} })
+		w.ask(t, c, "fill", ddl.Fill(before.Name).SQL, func() []string { return []string{ddl.OK} })
 	}
 }
 
@@ -125,7 +125,7 @@ func (w *changes) use(t env.Task, c *driver.Client) {
 		if strings.HasPrefix(control, "CANCEL") {
 			c.Excuses.NoteCancel()
 		}
-		w.ask(t, c, control, func() []string { return []string{ddl.OK, "55000"} })
+		w.ask(t, c, "job control", control, func() []string { return []string{ddl.OK, "55000"} })
 		return
 	}
 	x := w.tables[c.Rand.IntN(len(w.tables))]
@@ -134,7 +134,7 @@ func (w *changes) use(t env.Task, c *driver.Client) {
 	}
 	s := ddl.Use(c.Rand, x.been[x.from+c.Rand.IntN(len(x.been)-x.from)])
 	from := x.from
-	w.ask(t, c, s.SQL, func() []string {
+	w.ask(t, c, "statement", s.SQL, func() []string {
 		var all []string
 		for _, was := range x.been[from:] {
 			all = append(all, s.Codes(was)...)
@@ -143,9 +143,11 @@ func (w *changes) use(t env.Task, c *driver.Client) {
 	})
 }
 
-// ask runs a text that may end as want says when it has ended. ok is false if its outcome is unknown.
-func (w *changes) ask(t env.Task, c *driver.Client, sql string, want func() []string) (code string, ok bool) {
+// ask runs a request of a kind. want returns the allowed SQLSTATEs once it has ended. ok is false if its
+// outcome is unknown.
+func (w *changes) ask(t env.Task, c *driver.Client, kind, sql string, want func() []string) (code string, ok bool) {
 	op := c.BeginOpaque(allKey)
+	op.Kind = kind
 	_, code, err := askSQL(t, c.KV.(driver.SQL), sql)
 	text := ""
 	if err != nil {

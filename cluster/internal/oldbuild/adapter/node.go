@@ -1,6 +1,7 @@
 package adapter
 
 import (
+	"simulacrum/cluster/internal/forced"
 	"simulacrum/cluster/internal/oldbuild"
 	"simulacrum/db/gossip"
 	"simulacrum/db/kv"
@@ -41,7 +42,7 @@ func start(t env.Task, e env.Env, c oldbuild.Config) (_ oldbuild.Node, err error
 		}
 		cfg.Ranges = append(cfg.Ranges, d)
 	}
-	installForcedPaths(&cfg)
+	forced.Install(&cfg)
 	if n.Server, err = startServer(t, e, cfg, c); err != nil {
 		return nil, err
 	}

@@ -1,5 +1,3 @@
-//go:build !version1
-
 package adapter
 
 import (

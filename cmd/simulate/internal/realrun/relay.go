@@ -72,7 +72,7 @@ func (h *host) serveProxy(tcp net.Conn) {
 	case <-h.closed:
 	}
 	if l.member != nil && h.within(l.member, func() { l.simulated = l.member.standIn.Dial(hello.To, l) }) {
-		_ = socket.WriteJSON(tcp, socket.Reply{}) // a simulated dial that fails resets the connection
+		_ = socket.WriteJSON(tcp, socket.Accepted) // a simulated dial that fails resets the connection
 		l.copy(tcp)
 		h.within(l.member, l.simulated.Close)
 	}

@@ -8,6 +8,7 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/internal/advisory"
 	"simulacrum/sim/env"
+	"simulacrum/sim/network"
 )
 
 // value runs a statement and returns its first value.
@@ -139,4 +140,13 @@ func TestSnapshots(t *testing.T) {
 	a.run(oldest(id), "f")
 	c.w.Cluster.Resume("n3")
 	c.run("COMMIT", "40001")
+}
+
+func TestTableLockGoesAroundCutLink(t *testing.T) {
+	a, b, _ := connect(t)
+	b.run("SELECT count(*) FROM t", "1")
+	a.w.Cluster.Network().Cut([]string{"n1"}, []string{"n2"}, network.Drop)
+	a.w.Cluster.Network().Cut([]string{"n2"}, []string{"n1"}, network.Drop)
+	a.sleep(10 * time.Second)
+	a.run("BEGIN; LOCK t; COMMIT", "")
 }

@@ -9,6 +9,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"simulacrum/db/codec"
@@ -44,6 +46,7 @@ type Peers struct {
 	Directory Directory
 
 	rpc      *rpc.Node
+	relayed  int // counts the calls that needed a relay
 	handlers map[string]func(env.Task, []byte) ([]byte, error)
 }
 
@@ -67,6 +70,13 @@ func (p *Peers) Serve(n *rpc.Node) {
 }
 
 func (p *Peers) answer(t env.Task, request *message) *message {
+	if to, method, isRelayed := cutRelay(request.method); isRelayed {
+		response, err := p.call(t, to, &message{method: method, body: request.body})
+		if err != nil {
+			return &message{method: method, err: err.Error()}
+		}
+		return response
+	}
 	handler := p.handlers[request.method]
 	if handler == nil {
 		return &message{method: request.method, err: "unknown method " + request.method}
@@ -94,8 +104,37 @@ func (p *Peers) send(t env.Task, to kv.NodeID, request *message) (*message, erro
 	return fanout.Do(t, fan, 0, func() (*message, error) { return p.sendRemote(t, to, request) })
 }
 
-// sendRemote calls another node. It retries only while the request cannot have arrived.
+// sendRemote calls another node, through a third one if the direct link seems broken. Leases and liveness
+// route around such a link too, so nothing else would end the wait.
 func (p *Peers) sendRemote(t env.Task, to kv.NodeID, request *message) (*message, error) {
+	address := p.Directory.Address(to)
+	if !p.rpc.Suspect(address) {
+		return p.call(t, to, request)
+	}
+	p.rpc.Connect(address)
+	members, err := p.Directory.Gateways(t)
+	members = slices.DeleteFunc(members, func(m Member) bool {
+		relay := p.Directory.Address(m.Node)
+		return m.Node == p.Self || m.Node == to || relay == "" || p.rpc.Suspect(relay)
+	})
+	if p.relayed++; err != nil || len(members) == 0 {
+		return p.call(t, to, request)
+	}
+	relay := members[p.relayed%len(members)] // in turn, since its link may be broken too
+	return p.call(t, relay.Node, &message{method: fmt.Sprintf("%d%s%s", to, relayMark, request.method), body: request.body})
+}
+
+// relayMark separates the target of a relayed call from its method.
+const relayMark = "<-"
+
+func cutRelay(name string) (to kv.NodeID, method string, isRelayed bool) {
+	target, method, isRelayed := strings.Cut(name, relayMark)
+	id, err := strconv.ParseInt(target, 10, 32)
+	return kv.NodeID(id), method, isRelayed && err == nil
+}
+
+// call calls another node directly. It retries only while the request cannot have arrived.
+func (p *Peers) call(t env.Task, to kv.NodeID, request *message) (*message, error) {
 	for limit := p.Env.Mono() + callTimeout; ; {
 		response, err := p.rpc.Call(t, p.Directory.Address(to), kind, request, callTimeout)
 		if err == nil {
