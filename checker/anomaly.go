@@ -44,11 +44,14 @@ type Anomaly struct {
 	Kind AnomalyKind `json:"kind"`
 	// At is when it became evident, in virtual nanoseconds, or 0 if that is not known.
 	At int64 `json:"at_ns,omitempty"`
+	// Subject says what is wrong, if one kind can be wrong about several things. An example is the query of an
+	// invariant. It has no times, and no names of nodes. A check that sets it has one detail for each anomaly.
+	Subject string `json:"subject,omitempty"`
 }
 
 // AddAnomaly records an anomaly, unless the verdict already has one of its kind.
 func (v *Verdict) AddAnomaly(kind AnomalyKind, at int64) {
 	if !slices.ContainsFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind == kind }) {
-		v.Anomalies = append(v.Anomalies, Anomaly{kind, at})
+		v.Anomalies = append(v.Anomalies, Anomaly{Kind: kind, At: at})
 	}
 }

@@ -213,7 +213,7 @@ func TestSetDurable(t *testing.T) {
 	wants(t, SetDurable(h, Options{LastRead: true}), OK, "1 of 2 acknowledged elements are in the final read")
 }
 
-// A run that did too little says so; liveness has its bound; silence is measured.
+// A run that did too little says so; liveness has its bound.
 func TestActivity(t *testing.T) {
 	h := &history.History{}
 	line(h, "a", 0, 10e9, history.OK, 0, w(1))
@@ -223,38 +223,12 @@ func TestActivity(t *testing.T) {
 	if v := Vacuity(h, nil); v.Count("conflicts") != 2 {
 		t.Errorf("%s", v)
 	}
-	wants(t, Availability(h, nil, history.Never), OK, "longest outage 40.000 s from T+10")
 	wants(t, Liveness(h, 3e9, []string{"x"}), OK, "1 key served")
 	wants(t, Liveness(h, 6e9, []string{"x"}), Violation, "did not recover")
 	wants(t, Liveness(h, 3e9, []string{"y"}), Violation, "did not recover")
 	line(h, "c", 60e9, 61e9, history.OK, 0, history.Action{F: history.Scan, Key: "x", Arg: history.Rows(history.Row{Key: "x"}, history.Row{Key: "y"})})
 	wants(t, Liveness(h, 3e9, []string{"y"}), OK, "1 key served")
 	wants(t, Liveness(h, 0, nil), Vacuous, "no requests")
-}
-
-// Silence is counted while somebody waits: through errors and the pauses after them, but not
-// while nobody asks, nor for a client that died over its request and came back.
-func TestSilence(t *testing.T) {
-	everybody := func(string) bool { return true }
-	h := &history.History{}
-	is := func(length, from int64) {
-		t.Helper()
-		if l, f := Silence(h, everybody); l != length*1e9 || f != from*1e9 {
-			t.Errorf("silent for %d ns from %d, want %d s from %d s", l, f, length, from)
-		}
-	}
-	is(0, 0)
-	line(h, "a", 0, 1e9, history.OK, 0, w(1))
-	line(h, "b", 1e9, history.Never, history.Info, 0, w(2))
-	line(h, "b", 9e9, 11e9, history.OK, 0, r(1))
-	is(2, 9)
-	line(h, "a", 30e9, 32e9, history.Fail, 0, w(3))
-	line(h, "a", 32.5e9, 34e9, history.Fail, 0, w(4))
-	line(h, "a", 34.5e9, 35e9, history.OK, 0, w(5))
-	is(5, 30)
-	line(h, "c", 37e9, history.Never, history.Info, 0, w(6))
-	line(h, "a", 50e9, 50e9, history.OK, 0, r(5))
-	is(13, 37)
 }
 
 // Worst orders: ok, vacuous, unknown, violation; the zero verdict is unknown.

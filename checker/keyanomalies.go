@@ -76,7 +76,7 @@ func (k *keyHistory) unappliedWrites(stored []Version) []Anomaly {
 	}
 	for i := range k.ops {
 		if o := &k.ops[i]; o.isAcknowledgedWrite() && !applied[o.arg] {
-			return []Anomaly{{LostWrite, o.end}}
+			return []Anomaly{{Kind: LostWrite, At: o.end}}
 		}
 	}
 	return nil
@@ -103,14 +103,14 @@ func (k *keyHistory) wrongReads(initial history.Value, rejected []history.Value,
 		}
 		switch _, written := writes.until[r.seen]; {
 		case !written && slices.ContainsFunc(rejected, k.values.vals[r.seen].Equal):
-			found = append(found, Anomaly{AbortedRead, r.end})
+			found = append(found, Anomaly{Kind: AbortedRead, At: r.end})
 		case !written && r.seen != absentID:
-			found = append(found, Anomaly{GarbageRead, r.end})
+			found = append(found, Anomaly{Kind: GarbageRead, At: r.end})
 		case skewed || !writes.wasOverwritten(r.seen, r.call):
 		case isFinal:
 			staleFinals = append(staleFinals, r)
 		default:
-			found = append(found, Anomaly{StaleRead, r.end})
+			found = append(found, Anomaly{Kind: StaleRead, At: r.end})
 		}
 	}
 	if len(staleFinals) == 0 {
@@ -118,11 +118,11 @@ func (k *keyHistory) wrongReads(initial history.Value, rejected []history.Value,
 	}
 	// The write must also have had the time to reach a lagging replica.
 	last := finals[len(finals)-1]
-	isLost := len(staleFinals) == len(finals) && len(finals) >= minFinalReads && writes.wasOverwritten(last.seen, last.call-MinOutage)
+	isLost := len(staleFinals) == len(finals) && len(finals) >= minFinalReads && writes.wasOverwritten(last.seen, last.call-history.LongOperation)
 	if isLost {
-		return append(found, Anomaly{LostWrite, staleFinals[0].end})
+		return append(found, Anomaly{Kind: LostWrite, At: staleFinals[0].end})
 	}
-	return append(found, Anomaly{StaleRead, staleFinals[0].end})
+	return append(found, Anomaly{Kind: StaleRead, At: staleFinals[0].end})
 }
 
 // writeTimes determines by real time alone which values of a key were certainly overwritten.

@@ -72,27 +72,6 @@ func TestLivenessByKindWithFewRequests(t *testing.T) {
 	wants(t, LivenessByKind(&history.History{}, 0, second, 9*second), Vacuous, "no operation")
 }
 
-func TestAvailabilityByTime(t *testing.T) {
-	regions := map[string]string{"c0": "east", "c1": "west"}
-	during := func(at int64) bool { return at >= 8*second && at < 21500*milli }
-	total := closedLoop(2, 4, func(_ int, at int64, _ history.Action) bool { return during(at) })
-	wants(t, Availability(total, nil, history.Never), OK, "available 54.85 % of 30.0 s; longest outage 13.530 s from T+8.000000s; 96.21 % of the workload's operations")
-	west := closedLoop(2, 4, func(c int, at int64, _ history.Action) bool { return c == 1 && during(at) })
-	wants(t, Availability(west, regions, history.Never), OK, "available 54.85 % of 30.0 s in the worst region (east 100.00 %, west 54.85 %); its longest outage 13.5")
-
-	// Think time is not an outage, but quick refusals with retries are, also at the end of the run.
-	h := &history.History{}
-	for at := int64(0); at < 10*second; at += 1200 * milli {
-		line(h, "c", at, at+400*milli, history.OK, 0, r(1))
-	}
-	for at := 20 * second; at <= 25*second; at += 500 * milli {
-		line(h, "c", at, at, history.Fail, 0, r(1))
-	}
-	if u := UptimeOf(h, nil); len(u.Outages) != 1 || u.Outages[0] != (Window{20 * second, 25 * second}) || u.Percent() != 80 {
-		t.Errorf("%+v", u)
-	}
-}
-
 func TestPrefix(t *testing.T) {
 	h := &history.History{}
 	line(h, "a", 0, 10, history.OK, 1, w(1))

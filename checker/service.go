@@ -8,7 +8,10 @@ import (
 )
 
 // Window is a time [From, To) in virtual ns.
-type Window struct{ From, To int64 }
+type Window struct {
+	From int64 `json:"from_ns"`
+	To   int64 `json:"to_ns"`
+}
 
 // Length returns the duration of the window in ns.
 func (w Window) Length() int64 { return w.To - w.From }
@@ -28,6 +31,23 @@ type Wait struct {
 	Window
 	Ending Ending
 	Op     *history.Op
+}
+
+// Answered reports whether an operation got the answer that it asked for, if only that its condition is false.
+func Answered(op *history.Op) bool {
+	return op.Outcome == history.OK || op.Err == history.ConditionFailed
+}
+
+// FirstAnswer returns when a request of the workload was first answered to one of the clients that
+// include accepts, or history.Never. A nil include accepts all.
+func FirstAnswer(h *history.History, include func(client string) bool) int64 {
+	first := int64(history.Never)
+	for i := 0; i < len(h.Ops) && h.Ops[i].Call < first; i++ {
+		if op := &h.Ops[i]; op.Purpose == history.ForWorkload && Answered(op) && (include == nil || include(op.Client)) {
+			first = min(first, op.Return)
+		}
+	}
+	return first
 }
 
 // patience is the longest pause, in ns, after which a client that retries counts as having waited all along.
@@ -67,17 +87,11 @@ func Waits(h *history.History, end int64, visit func(op *history.Op, waits []Wai
 // appendAnswers appends the waits of an operation. The last one is Unanswered, and ends with the operation.
 func appendAnswers(waits []Wait, op *history.Op) []Wait {
 	from := op.Intended()
-	answered := func(at, next int64) {
-		if at > from {
-			waits = append(waits, Wait{Window{from, at}, Continued, op})
+	for b := range op.AllBreaks {
+		if b.From > from {
+			waits = append(waits, Wait{Window{from, b.From}, Continued, op})
 		}
-		from = min(max(from, next), op.Return)
-	}
-	for _, b := range op.Breaks {
-		answered(b.From, b.To)
-	}
-	for i := range op.Actions {
-		answered(op.Actions[i].Answered, op.Actions[i].Answered)
+		from = b.To
 	}
 	return append(waits, Wait{Window{from, op.Return}, Unanswered, op})
 }
@@ -183,7 +197,7 @@ func (s *Service) Outages(shortest, gap int64) (all []Outage) {
 	}
 	slices.SortStableFunc(edges, func(a, b waitEdge) int { return cmp.Compare(a.at, b.at) })
 	var o Outage
-	var previous, waiting, peak int64
+	var previous, waiting int64
 	var missed int64 // the time that clients have waited, less what the successes have made up for
 	finish := func() {
 		if len(o.Parts) > 0 && o.Waited() >= shortest {
@@ -191,7 +205,7 @@ func (s *Service) Outages(shortest, gap int64) (all []Outage) {
 			all = append(all, o)
 			o.Parts = nil
 		}
-		o, missed, peak = Outage{Parts: o.Parts[:0]}, 0, waiting
+		o, missed = Outage{Parts: o.Parts[:0]}, 0
 	}
 	for _, e := range edges {
 		if waiting > 0 && e.at > previous {
@@ -201,13 +215,12 @@ func (s *Service) Outages(shortest, gap int64) (all []Outage) {
 				o.Parts = append(o.Parts, Window{previous, e.at})
 			}
 			// The limit lets an outage end within a second of full service, however long it was.
-			missed = min(missed+waiting*(e.at-previous), 2*s.Interval+peak*patience)
+			missed = min(missed+waiting*(e.at-previous), 2*s.Interval+waiting*patience)
 		}
 		previous = e.at
 		switch {
 		case e.begin:
 			waiting++
-			peak = max(peak, waiting)
 		case e.wait.Length() > 0:
 			waiting--
 		}

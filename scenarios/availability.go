@@ -2,7 +2,6 @@ package scenarios
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/server"
 	"simulacrum/internal/verdict/availability"
+	"simulacrum/internal/verdict/report"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 )
@@ -94,17 +94,14 @@ func (x *run) provokedExits(happened *nemesis.Plan, rejoin time.Duration) (all [
 }
 
 // recoveries returns the faults that disabled nodes or links, for the report.
-func (x *run) recoveries() (all []checker.Recovered) {
+func (x *run) recoveries() (all []report.Recovery) {
 	for _, f := range x.outages.Failovers {
 		if !f.Disables() || !slices.ContainsFunc(x.Topology.All(), func(p nemesis.Place) bool { return f.Involves(p.Name) }) {
 			continue
 		}
-		r := checker.Recovered{Name: f.Name, What: f.Extent, At: int64(f.From), Served: f.Longest.Length()}
+		r := report.Recovery{Name: f.Name, What: f.Extent, At: int64(f.From)}
 		if x.survey != nil {
 			r.Restored = x.survey.Restored(f.Endpoints, sim.Time(f.From))
-		}
-		if op := f.Longest.Op; op != nil {
-			r.Key = fmt.Sprintf("op %d of %s", op.ID, op.Client)
 		}
 		all = append(all, r)
 	}

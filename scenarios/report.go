@@ -9,14 +9,17 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/cluster"
 	"simulacrum/db/sql/flow"
 	"simulacrum/db/version"
 	"simulacrum/internal/app/alwaysjudge"
 	"simulacrum/internal/app/inject"
 	"simulacrum/internal/app/racesearch"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/internal/verdict/report"
 	"simulacrum/scenarios/internal/external"
 	"simulacrum/scenarios/internal/placereport"
+	"simulacrum/scenarios/internal/story"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
@@ -54,9 +57,6 @@ func (r reporter) Summarize(out *runs.Result) {
 	out.Doubts = append(out.Doubts, r.races.Doubts()...)
 	if caveat := r.untestedFaults(out.Exposures); caveat != "" {
 		out.ShowRemarks(checker.Remarks{{Topic: checker.NotReached, Text: caveat}}, nil)
-	}
-	for _, c := range r.Costs() {
-		out.Messages = append(out.Messages, report.Cost(c))
 	}
 	if f := r.Flows; f != (flow.Total{}) {
 		out.Flows = &runs.Flows{Parts: f.Parts, Interrupted: f.Interrupted, Sent: f.Wire, Read: f.Read}
@@ -115,8 +115,7 @@ func (r reporter) Report(page *report.Report, pinned *spec.Scenario) ([]harness.
 	page.Plain = func(text string) string { return r.namer.Readable(kv.Plain(text)) }
 	page.Skewed = r.Skewed
 	page.Places = placereport.Build(placereport.Input{
-		Survey: r.Survey, Recoveries: r.Recoveries, Movements: r.Movements, History: r.History,
-		Clients: r.Topology.Clients, Reason: r.Reason, Decision: Told,
+		Survey: r.Survey, Recoveries: r.Recoveries, Movements: r.Movements, Reason: r.Reason, Decision: Told,
 	})
 	page.Faults = append(page.Faults, inject.ReportRows(r.Injections)...)
 	if regs, o, ok := r.Registers(); ok && regs.PictureKey != "" {
@@ -144,7 +143,21 @@ func (r reporter) Report(page *report.Report, pinned *spec.Scenario) ([]harness.
 // several actions is one batch.
 func (r reporter) BatchName() string {
 	if slices.ContainsFunc(r.History.Ops, func(op history.Op) bool { return strings.Contains(op.Gateway, "/") || op.Text != "" }) {
-		return harness.Transaction
+		return figures.Transaction
 	}
 	return "batch"
+}
+
+// Narrate implements harness.Narrator. The steps come through the observer of the invariants.
+func (x *run) Narrate(emit func(report.TxnStep)) (readable func(string) string) {
+	var namer cluster.Namer
+	if x.watch != nil {
+		x.watch.Narrator = story.New(func(s report.TxnStep) {
+			if s.Kind == report.StepOfTxn { // the nodes are gone when the texts are printed
+				namer = x.cluster.Namer()
+			}
+			emit(s)
+		})
+	}
+	return func(text string) string { return namer.Readable(kv.Plain(text)) }
 }

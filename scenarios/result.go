@@ -38,8 +38,8 @@ type Result struct {
 	Probes      []harness.ProbeCount // those of all rooms, by name
 	Unknown     []string             // knobs that were set and that no node read
 	Findings    []sim.Finding
-	Survey      *survey.Survey        // where copies and leases were; nil if nobody looked
-	Recoveries  []checker.Recovered   // what losses of nodes cost
+	Survey      *survey.Survey // where copies and leases were; nil if nobody looked
+	Recoveries  []report.Recovery
 	Movements   []invariants.Movement // what queues of stores decided
 	RangeEvents []checker.Count       // that happened to ranges, by kind
 	Injections  []*Injection          // faults at the statements and commits of outside programs
@@ -61,7 +61,6 @@ type Result struct {
 	swarm       *swarm.Choices
 	recordable  driver.Recordable // nil unless the workload is
 	script      *report.Script    // set by Diagnose
-	costs       []*cost           // of the operations, by id
 	differ      uint64            // the event in which replicas were found to differ; 0: they were not
 
 	availability func() *availability.Model // nil if the run was cut
@@ -103,7 +102,7 @@ func (x *run) judgeDatabase(o *harness.Outcome, h *history.History) []checker.Ve
 		Resolved: x.Resolved, History: h, Faults: o.Faults, Probes: o.Probes, Unknown: o.UnreadKnobs, Findings: o.Findings,
 		Events: o.Events, Hash: o.Hash, Checkpoints: o.Checkpoints, Recorded: o.Recorded, Why: o.Why, End: o.End, Cut: o.Cut,
 		Deaths: x.deaths(), Survey: x.survey, RangeEvents: x.rangeEvents(), Movements: x.movements(), Flows: x.cluster.Flows(),
-		outcome: o, costs: x.costs, app: x.app, namer: x.cluster.Namer(), swarm: &x.cluster.Swarm,
+		outcome: o, app: x.app, namer: x.cluster.Namer(), swarm: &x.cluster.Swarm,
 	}
 	r.replay, _ = x.opt.Outside.(*Replay)
 	r.recordable, _ = x.workload.(driver.Recordable)

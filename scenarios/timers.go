@@ -28,8 +28,10 @@ func (r *Resolved) timers(knobs []*env.Knob) availability.Timers {
 	t.Redial = max(knob("rpc.backoff_max")*3/2, retransmission)
 	t.Restart = max(knob("clock.bound")+2*r.MaxOffset+knob("closed.lead"), r.Lease) + t.Election + knob("rpc.backoff_max")*3/2
 	if name := r.Scenario.Workload.Name; Workloads().Transactional(name) || Workloads().SpeaksSQL(name) {
-		t.LostGateway = knob("txn.expiration") + knob("txn.heartbeat")
-		t.LostClient = detection + knob("session.grace")
+		// The transactions that have queued behind the lost one all get locks at once, and may deadlock.
+		t.LostGateway = knob("txn.expiration") + knob("txn.heartbeat") + knob("lock.push.deadlock")
+		// A server does not ping. It waits for one more of the client's pings than a gateway does.
+		t.LostClient = knob("rpc.ping_interval") + detection + knob("session.grace")
 	}
 	if Workloads().SpeaksSQL(r.Scenario.Workload.Name) { // its table locks and descriptors last as long as its liveness record
 		t.LostGateway = max(t.LostGateway, knob("liveness.expiry")) + t.Failover

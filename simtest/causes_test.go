@@ -115,7 +115,7 @@ func TestOutageShowsRepeatedErrors(t *testing.T) {
 		return nil
 	}
 	r, _ := reportOf(t, s)
-	if timeline := r.Timeline.String(); strings.Count(timeline, "times) error: cannot read snapshot") != 3 {
+	if timeline := r.Timeline.String(); strings.Count(timeline, "similar lines) error: cannot read snapshot") != 3 {
 		t.Errorf("want the error of each node in\n%s", timeline)
 	}
 }

@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"simulacrum/checker/history"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/internal/verdict/report"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/measure"
@@ -14,7 +15,7 @@ func (*deployment) CloseDeployment()                   {}
 func (*deployment) DescribeWaits(*history.Op) []string { return nil }
 func (*deployment) Counters() []measure.Value          { return nil }
 func (*deployment) Measure(*measure.Set)               {}
-func (*deployment) BatchName() string                  { return harness.Transaction }
+func (*deployment) BatchName() string                  { return figures.Transaction }
 func (*deployment) InjectedFaults() []report.Fault     { return nil }
 
 func (*deployment) Diagnose(*harness.Outcome, string, func() bool) harness.Diagnosis {

@@ -9,6 +9,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
@@ -172,9 +173,14 @@ func (d *deployment) checkBeforeFaults(o *harness.Outcome) (_ checker.Verdict, v
 		end = min(end, int64(f.Start))
 	}
 	h := checker.Prefix(d.clientHistory(o), end)
-	started := checker.FirstAnswer(h, nil)
-	h.Ops = slices.DeleteFunc(h.Ops, func(op history.Op) bool { return op.Call < started })
-	length, from := checker.Silence(h, func(string) bool { return true })
+	var length, from int64
+	if all := (figures.Run{History: h, FirstFault: history.Never}).Group(""); all.Answered > 0 {
+		for _, w := range all.Silences() {
+			if w.Length() > length {
+				length, from = w.Length(), w.From
+			}
+		}
+	}
 	summary := fmt.Sprintf("no request was answered for %v from %s, without any fault; the bound is %v", time.Duration(length).Round(time.Millisecond), sim.Time(from), o.Liveness)
 	return checker.Verdict{Check: "liveness", Valid: checker.Violation, Summary: summary, Since: from, Until: from + length}, length > int64(o.Liveness)
 }

@@ -47,7 +47,7 @@ func TestSensitivity(t *testing.T) {
 			t.Fatal(err)
 		}
 		var summary strings.Builder
-		if err := (&output.Console{Out: &summary}).Run(q, r, true); err != nil || r.Exit != c.exit || !strings.Contains(summary.String(), c.says) {
+		if err := (&output.Console{Out: &summary, Details: true}).Run(q, r, true); err != nil || r.Exit != c.exit || !strings.Contains(summary.String(), c.says) {
 			t.Errorf("want exit code %d and %q, got %v\n%s", c.exit, c.says, err, &summary)
 		}
 		if page, err := os.ReadFile(filepath.Join(q.Out, "index.html")); !strings.Contains(string(page), c.says) {

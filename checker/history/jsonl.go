@@ -64,6 +64,13 @@ func AppendJSON(b []byte, op *Op) []byte {
 	if op.Kind != "" {
 		b = appendString(append(b, `,"kind":`...), op.Kind)
 	}
+	if op.Purpose != ForWorkload {
+		b = appendString(append(b, `,"purpose":`...), purposeNames[op.Purpose])
+	}
+	if op.Queued != 0 {
+		b = strconv.AppendInt(append(b, `,"queued":`...), op.Queued, 10)
+	}
+	b = appendBreaks(b, op)
 	if op.Text != "" {
 		b = appendString(append(b, `,"text":`...), op.Text)
 	}
@@ -80,6 +87,21 @@ func AppendJSON(b []byte, op *Op) []byte {
 		b = append(b, '}')
 	}
 	return append(b, "]}"...)
+}
+
+// appendBreaks appends the field breaks of a long operation: the start and the end of each, in one list.
+func appendBreaks(b []byte, op *Op) []byte {
+	if op.Return != Never && op.Latency() < LongOperation {
+		return b
+	}
+	before, start := `,"breaks":[`, len(b)
+	for each := range op.AllBreaks {
+		b, before = fmt.Appendf(b, "%s%d,%d", before, each.From, each.To), ","
+	}
+	if len(b) > start {
+		b = append(b, ']')
+	}
+	return b
 }
 
 func appendField(b []byte, name string, v Value) []byte {

@@ -194,7 +194,7 @@ type Op struct {
 	// at which the client gave up), which bounds nothing.
 	Call, Return int64
 	// Queued is how long before Call an open-loop client meant to send the operation. It counts
-	// towards latency. Consistency checks ignore it, and history files do not store it.
+	// towards latency. Consistency checks ignore it.
 	Queued  int64
 	Outcome Outcome
 	// Stale: the client asked for the past, at TS. Such an operation only reads,
@@ -204,10 +204,9 @@ type Op struct {
 	// Consistency checks ignore it, and history files do not store it.
 	Interactive bool
 	// Breaks are the times in its last attempt at which the client waited for nothing, in order. Consistency
-	// checks ignore them, and history files do not store them.
+	// checks ignore them.
 	Breaks []Break
-	// Purpose separates the workload's requests from the simulator's own. Consistency checks ignore
-	// it, and history files do not store it.
+	// Purpose separates the workload's requests from the simulator's own. Consistency checks ignore it.
 	Purpose Purpose
 	// Timing reports whether Call and Return were recorded.
 	Timing Timing
@@ -229,11 +228,40 @@ type Op struct {
 // Break is the time from the answer to one statement of an operation until the client sent the next.
 type Break struct{ From, To int64 }
 
+// AllBreaks yields the operation's Breaks, and an empty one at each answer to an action, in order of time.
+func (o *Op) AllBreaks(yield func(Break) bool) {
+	from := o.Intended()
+	visit := func(b Break) bool {
+		if b.To = max(b.From, b.To); b.To <= from {
+			return true
+		}
+		b.From, b.To = min(max(b.From, from), o.Return), min(b.To, o.Return)
+		from = b.To
+		return yield(b)
+	}
+	for _, b := range o.Breaks {
+		if !visit(b) {
+			return
+		}
+	}
+	for i := range o.Actions {
+		if at := o.Actions[i].Answered; !visit(Break{at, at}) {
+			return
+		}
+	}
+}
+
+// LongOperation is the latency, in nanoseconds, from which a history file has an operation's breaks.
+const LongOperation = 1e9
+
 // SchemaChange is the Kind of a statement that returns when its background job has ended.
 const SchemaChange = "schema change"
 
 // Purpose is the reason why an operation was sent. Objectives and metrics cover only ForWorkload.
 type Purpose uint8
+
+// purposeNames are those in our history files, which leave out the default.
+var purposeNames = [...]string{ForSetup: "setup", ForProbe: "probe", ForFinalCheck: "final-check"}
 
 // The purposes of operations.
 const (

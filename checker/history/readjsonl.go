@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 )
 
 // ReadJSONL reads what WriteJSONL wrote. Ids must rise from line to line; empty
@@ -84,7 +85,7 @@ func (j *jsonl) op(text []byte) (op Op, err error) {
 		switch {
 		case v.isNil() && name != "actions": // as if it were not there
 			continue
-		case name == "id" || name == "call" || name == "return":
+		case name == "id" || name == "call" || name == "return" || name == "queued":
 			if !isInt {
 				return op, fmt.Errorf("%s is %s; expected an integer", name, v)
 			}
@@ -100,6 +101,17 @@ func (j *jsonl) op(text []byte) (op Op, err error) {
 			op.Call, called = n, true
 		case "return":
 			op.Return = n
+		case "queued":
+			op.Queued = n
+		case "purpose":
+			i := slices.Index(purposeNames[:], string(v.name()))
+			if op.Purpose = Purpose(i); i <= 0 {
+				return op, fmt.Errorf(`purpose is %s; expected "setup", "probe" or "final-check"`, v)
+			}
+		case "breaks":
+			if op.Breaks, err = parseBreaks(v); err != nil {
+				return op, err
+			}
 		case "client":
 			op.Client = j.names.bytes(v[0].text)
 		case "gateway":
@@ -130,7 +142,7 @@ func (j *jsonl) op(text []byte) (op Op, err error) {
 				return op, err
 			}
 		default:
-			return op, fmt.Errorf("field %q is unknown; the fields are id client gateway call return outcome stale timing err ts kind text actions", name)
+			return op, fmt.Errorf("field %q is unknown; the fields are id client gateway call return outcome stale timing err ts kind purpose queued breaks text actions", name)
 		}
 	}
 	if !called || op.ID < 0 {
@@ -287,4 +299,24 @@ func (n interner) bytes(b []byte) string {
 		return v
 	}
 	return n.of(string(b))
+}
+
+// parseBreaks reads what appendBreaks wrote.
+func parseBreaks(v form) (all []Break, err error) {
+	for rest := v.parts(); len(rest) > 0; {
+		var times [2]int64
+		for i := range times {
+			isInt := len(rest) > 0
+			if isInt {
+				var first form
+				first, rest = rest.cut()
+				times[i], isInt = first.int()
+			}
+			if !isInt {
+				return nil, fmt.Errorf("breaks is %s; expected a list of integers, with a start and an end for each break", v)
+			}
+		}
+		all = append(all, Break{times[0], times[1]})
+	}
+	return all, nil
 }

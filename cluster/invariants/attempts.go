@@ -12,7 +12,11 @@ var _ kvclient.Observer = (*Watcher)(nil)
 
 // ObserveTxn implements kvclient.Observer.
 func (w *Watcher) ObserveTxn(gateway kv.NodeID, maxOffset time.Duration) kvclient.AttemptObserver {
-	return w.attempts.Observe(watchedRun{w}, gateway, maxOffset)
+	observer := w.attempts.Observe(watchedRun{w}, gateway, maxOffset)
+	if w.Narrator != nil {
+		return w.Narrator.Follow(observer)
+	}
+	return observer
 }
 
 // AttemptVerdicts returns the verdicts on the reads and restarts of all attempts of transactions.

@@ -15,6 +15,9 @@ var _ replica.ResponseObserver = (*Watcher)(nil)
 // Evaluated implements replica.ResponseObserver. The other checks of reads use the spans that the replica
 // reports, which are wrong whenever those in its timestamp cache are.
 func (w *Watcher) Evaluated(r *replica.Replica, ba *kv.BatchRequest, res *batcheval.Result) {
+	if w.Narrator != nil {
+		w.Narrator.Evaluated(r, ba, res)
+	}
 	w.broken(r, checkResponse(ba, res, r.CachedRead))
 	if !res.Batch.Empty() {
 		w.checkWriteIsLatched(r, ba)

@@ -37,7 +37,7 @@ func TestShowcaseLosesANodeAZoneAndARegion(t *testing.T) {
 		}
 		var interrupting []run.Failure
 		for _, x := range r.Exposures {
-			if x.Transactions > 0 {
+			if x.Requests > x.Answered || x.LongestOutage > 0 {
 				interrupting = append(interrupting, x.Failure)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -173,13 +174,18 @@ func TestBareCommandPointsToHelp(t *testing.T) {
 	}
 }
 
-// brief leaves the paragraphs out that do not belong to the claim of a golden.
+var failedRows = regexp.MustCompile(`(?m)^(anomalies|violated|undecided) .*`)
+
+// brief leaves out the paragraphs that a golden file is not about. Of the summary, it keeps what has failed.
 func brief(text string) string {
 	var kept []string
 	for _, p := range strings.Split(text, "\n\n") {
 		switch head, _, _ := strings.Cut(strings.TrimSpace(p), "\n"); {
-		case head == "topology", head == "faults", head == "faults without effect", strings.HasPrefix(head, "system "),
-			strings.HasPrefix(head, "probes never reached: "), strings.HasPrefix(head, "operations"), strings.HasPrefix(head, "held "):
+		case strings.HasPrefix(head, "system "), strings.HasPrefix(head, "operations"):
+			if rows := failedRows.FindAllString(p, -1); rows != nil {
+				kept = append(kept, strings.Join(rows, "\n"))
+			}
+		case head == "topology", head == "faults", head == "faults without effect", strings.HasPrefix(head, "probes never reached: "):
 		default:
 			kept = append(kept, p)
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -56,16 +57,17 @@ func Run(t *testing.T, cfg Config, test func(t *testing.T, c *Cluster)) {
 
 // suite is one call of Check or Run.
 type suite struct {
-	t        *testing.T
-	cfg      Config
-	monitor  *bubble.Monitor
-	states   map[string]initialState // by topology
-	cache    *stepper.Cache          // nil until rapid shrinks
-	coverage coverage
-	readOnly bool // see fault.Layout
-	random   randomness
-	drawn    string              // the drawn configuration of the last case
-	resolved *scenarios.Resolved // its scenario
+	t           *testing.T
+	cfg         Config
+	monitor     *bubble.Monitor
+	states      map[string]initialState // by topology
+	cache       *stepper.Cache          // nil until rapid shrinks
+	shrinkStart time.Time
+	coverage    coverage
+	readOnly    bool // see fault.Layout
+	random      randomness
+	drawn       string              // the drawn configuration of the last case
+	resolved    *scenarios.Resolved // its scenario
 
 	err          error // a failure that rapid does not report
 	skipped      bool
@@ -174,7 +176,7 @@ func (s *suite) checkCase(t *rapid.T, property func(*rapid.T, *Cluster)) {
 	shrinking := s.cache != nil
 	if s.failed != nil && !shrinking { // rapid repeats the first failure, and then shrinks it
 		s.unrepeatable = s.failed.driver.requests.Difference(x.driver.requests)
-		s.cache = new(stepper.Cache)
+		s.cache, s.shrinkStart = new(stepper.Cache), time.Now()
 	}
 	if isRapidSkip(x.panicked) && x.driver.outcome == nil {
 		panic(panicked)

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"simulacrum/checker"
 	"simulacrum/internal/app/outside"
@@ -33,6 +34,11 @@ func (s *suite) explainFailure() {
 	// rapid reports from another goroutine, and so cannot attribute its message to the test's line.
 	if summary, _, _ := strings.Cut(s.failure, "\n"); s.err == nil && s.failure != seeTestOutput {
 		t.Logf("dbtest: the case failed: %s\n%s", summary, x.stack)
+	}
+	if f := flag.Lookup("rapid.shrinktime"); f != nil && s.cache != nil {
+		if limit, err := time.ParseDuration(f.Value.String()); err == nil && time.Since(s.shrinkStart) >= limit {
+			t.Logf("dbtest: shrinking ran out of time, so the case may have needless steps and faults. Raise -rapid.shrinktime, which is %v", limit)
+		}
 	}
 	if s.readOnly && len(x.driver.faults.all) > 0 {
 		t.Log("dbtest: earlier cases made no commit, so this one drew no faults at commits. Repeat it with the fail file, since -rapid.seed may draw others")

@@ -47,9 +47,8 @@ func (o *Outcome) addCauses(page *report.Report, q run.Request, out *run.Result)
 	}
 	var listener *timeline.Recorder
 	if f := o.openingFinding(q, out); f != nil && !o.Setup.Unrepeatable && isAboutNodes(f, out) {
-		// This subject has no events of its own, so it usually shares the repetition of the others.
 		listener = o.newTimelineRecorder(f)
-		all = append(all, &subject{Lead: Lead{Op: report.NoOp}, from: listener.Event, to: listener.Event + 1, timeline: listener})
+		all = append(all, timelineSubject(listener))
 	}
 	if err := o.record(all); err != nil {
 		out.Difference = err.Error()

@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/internal/verdict/guarantee"
 	"simulacrum/internal/verdict/report"
 	"simulacrum/nemesis"
@@ -35,27 +36,23 @@ func (o *Outcome) circumstances(exposures []run.Exposure) checker.Circumstances 
 }
 
 // exposures returns the clients' view of each kind of failure, and the work that it has put at risk.
-func (o *Outcome) exposures() (all []run.Exposure) {
+func (o *Outcome) exposures(f *figures.Figures) (all []run.Exposure) {
 	judged := o.judgedPeriod()
 	periods := o.failurePeriods(judged)
 	if len(periods) == 0 {
 		return nil
 	}
-	requests := o.requests()
-	seen := clientsView{requests: requests.Select("", "")}
-	seen.outages, _ = requests.Waits("", judged, minOutage)
-	seen.regionalOutages = slices.Clone(seen.outages)
-	if regions := slices.Compact(slices.Sorted(maps.Values(requests.Regions))); len(regions) > 1 {
-		for _, region := range regions {
-			outages, _ := requests.Waits(region, judged, minOutage)
-			seen.regionalOutages = append(seen.regionalOutages, outages...)
-		}
-	}
+	seen := clientsView{requests: o.requests().Select("", "")}
 	// Without a history, the checks watch the system itself, whatever its clients achieve.
 	unobserved := len(o.History.Ops) == 0
 	worked := seen.succeededIn(o.faultWindow(periods))
 	for _, failure := range slices.Sorted(maps.Keys(periods)) {
-		x := seen.exposure(failure, periods[failure])
+		x := run.Exposure{Failure: failure, First: history.Never}
+		var windows []checker.Window
+		for _, p := range periods[failure] {
+			x.First, windows = min(x.First, int64(p.From)), append(windows, checker.Window{From: int64(p.From), To: int64(p.To)})
+		}
+		x.Impact = f.During(windows...)
 		x.AtRisk = unobserved || worked && slices.ContainsFunc(periods[failure], seen.workedAround)
 		x.Survived = failure != run.ClientFault && o.hasSurvival(periods[failure])
 		x.FailedOver = o.hasFailover(periods[failure])
@@ -188,11 +185,7 @@ func sizeOfLoss(f nemesis.Fault, nodes []nemesis.Place, isDown func(nemesis.Plac
 }
 
 // clientsView is what the clients of a run saw.
-type clientsView struct {
-	requests []*history.Op
-	// outages are those of all clients together. regionalOutages also has those of each region's clients.
-	outages, regionalOutages []measure.Period
-}
+type clientsView struct{ requests []*history.Op }
 
 // succeededIn reports whether a request succeeded within a period.
 func (v *clientsView) succeededIn(p measure.Period) bool {
@@ -204,37 +197,4 @@ func (v *clientsView) succeededIn(p measure.Period) bool {
 // workedAround reports whether requests succeeded before the end of a fault, and after its start.
 func (v *clientsView) workedAround(fault measure.Period) bool {
 	return v.succeededIn(measure.Period{To: fault.To}) && v.succeededIn(measure.Period{From: fault.From, To: history.Never})
-}
-
-func (v *clientsView) exposure(failure run.Failure, faults []measure.Period) run.Exposure {
-	e := run.Exposure{Failure: failure}
-	for _, op := range v.requests {
-		open := measure.Period{From: time.Duration(op.Call), To: time.Duration(lastSeen(op))}
-		if !slices.ContainsFunc(faults, func(f measure.Period) bool { return overlap(f, open) }) {
-			continue
-		}
-		e.Requests++
-		if checker.Answered(op) {
-			e.Answered++
-		}
-		if slices.ContainsFunc(faults, func(f measure.Period) bool { return open.From < f.From && f.From < open.To }) {
-			e.InFlight++
-			if op.Interactive || op.Text != "" {
-				e.Transactions++
-			}
-		}
-	}
-	for _, f := range faults {
-		for _, outage := range v.outages {
-			if overlap(f, outage) {
-				e.Outage = max(e.Outage, int64(outage.To-outage.From))
-			}
-		}
-		for _, outage := range v.regionalOutages {
-			if overlap(f, outage) {
-				e.Recovery = max(e.Recovery, int64(outage.To-f.To))
-			}
-		}
-	}
-	return e
 }

@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/simtest/measure"
@@ -65,12 +66,12 @@ func TestExposureNeedsAnEffectDuringTheWorkload(t *testing.T) {
 			fault(nemesis.SlowDisk, 1, 9, 1), fault(nemesis.Pause, 19, 20, 1), fault(nemesis.ClockDrift, 12, 15, 0), fault(nemesis.Partition, 12, 15, 1),
 		},
 	}
-	want := []run.Exposure{{Failure: run.Partition, InFlight: 1, Transactions: 1, Requests: 2, Answered: 1, Outage: 7 * second, Recovery: 3 * second, AtRisk: true}}
-	if got := o.exposures(); !slices.Equal(got, want) {
+	want := []run.Exposure{{Failure: run.Partition, First: 12 * second, Impact: figures.Impact{Requests: 2, Answered: 1, LongestWait: 5 * second, LongestOutage: 7 * second}, AtRisk: true}}
+	if got := o.exposures(o.requests().Figures()); !slices.Equal(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 	o.Healed = 17 * time.Second
-	if o.exposures()[0].AtRisk {
+	if o.exposures(o.requests().Figures())[0].AtRisk {
 		t.Error("the partition counts, although no request succeeded between the first fault and the healing")
 	}
 }

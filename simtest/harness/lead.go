@@ -111,6 +111,9 @@ func (o *Outcome) recordWindow(subjects []*subject, from, to uint64) error {
 		tagOperations(r)
 		if listener != nil {
 			listener.Attach(r.Sim, func() string { return o.clientOf(r.Sim.Errand()) })
+			if n, ok := r.Deployment.(Narrator); ok {
+				listener.Readable = n.Narrate(listener.Step)
+			}
 		}
 		var end sim.Time
 		r.AfterEvent = func() bool {

@@ -3,6 +3,8 @@ package harness
 import (
 	"time"
 
+	"simulacrum/checker/history"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/sim"
 	"simulacrum/sim/network"
 	"simulacrum/simtest/measure"
@@ -74,7 +76,14 @@ func (o *Outcome) faultPeriods() (periods []measure.Period) {
 	return periods
 }
 
-// requests returns the outcome's history in the form that objectives and metrics need.
+// requests returns the outcome's history in the form that figures, objectives and metrics need.
 func (o *Outcome) requests() measure.Requests {
-	return measure.Requests{History: o.History, KindOf: o.kindNamer(), Regions: o.Topology.ClientRegions(), FirstFault: o.firstHindrance()}
+	return measure.Requests{Run: figures.Run{History: o.History, KindOf: o.kindNamer(), Regions: o.Topology.ClientRegions(), FirstFault: orNever(o.firstHindrance())}}
+}
+
+func orNever(at *time.Duration) int64 {
+	if at == nil {
+		return history.Never
+	}
+	return int64(*at)
 }

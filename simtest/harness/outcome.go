@@ -148,7 +148,7 @@ func (r *Run) Judge() *Outcome {
 	if len(recorded.Ops) > 0 {
 		requests := o.requests()
 		requests.History = recorded
-		o.Verdicts = append(o.Verdicts, requests.Availability())
+		o.Verdicts = append(o.Verdicts, requests.Figures().Verdict())
 	}
 	o.Settle()
 	return o

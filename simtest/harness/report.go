@@ -85,7 +85,7 @@ func (o *Outcome) page(q run.Request, out *run.Result) *report.Report {
 		Title: o.Scenario.Doc, Scenario: o.Scenario.Name, Seed: o.Seed, TraceHash: out.Trace,
 		Events: o.Events, SimTime: time.Duration(o.End), WallTime: time.Duration(out.Wall),
 		Verdicts: o.Verdicts, History: o.History, Reproduce: q.Again(), View: q.View(), Plan: o.Plan.String(),
-		Costs: out.Messages, ClientRegions: o.Topology.ClientRegions(),
+		Figures: out.Figures, ClientRegions: o.Topology.ClientRegions(),
 		Explanation: o.Explanation, Warnings: slices.Concat(out.Warnings, out.Remarks), Faults: o.reportFaults(), Circumstances: &out.Circumstances,
 	}
 	if out.Triage != nil {
@@ -111,7 +111,9 @@ func (o *Outcome) page(q run.Request, out *run.Result) *report.Report {
 				line.Default = spec.SettingOf(known, known.Default).String()
 			}
 		}
-		page.Knobs = append(page.Knobs, line)
+		if line.Value != line.Default {
+			page.Knobs = append(page.Knobs, line)
+		}
 	}
 	for i := range o.Recorded {
 		page.Trace = fmt.Appendln(page.Trace, &o.Recorded[i])

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,10 +11,10 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/checker/verify"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/internal/verdict/guarantee"
 	"simulacrum/sim"
 	"simulacrum/simtest/cli/output"
-	"simulacrum/simtest/measure"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/world"
 )
@@ -39,6 +40,13 @@ func Conclude(q run.Request, o *Outcome, wall time.Duration) *run.Result {
 	}
 	out.Wall = int64(wall)
 	out.Judge()
+	if q.Story != "" {
+		var err error
+		if out.Story, err = o.Story(q.Story, o.Events); err != nil && !errors.As(err, &out.Usage) {
+			out.Difference = err.Error()
+		}
+		out.Judge()
+	}
 	out.Replay = o.Setup.compareWithOrigin(q, out)
 	if q.Out != "" && (!q.Failures || out.Exit != run.ExitOK) {
 		var err error
@@ -52,24 +60,21 @@ func Conclude(q run.Request, o *Outcome, wall time.Duration) *run.Result {
 
 // Summarize returns the result of a run, with its exit code.
 func Summarize(q run.Request, o *Outcome) *run.Result {
+	f := o.requests().Figures()
 	out := &run.Result{
 		Scenario: o.Scenario.Name, Seed: o.Seed, Topology: world.Describe(o.Topology),
 		Nodes: len(o.Topology.Nodes), Clients: len(o.Topology.Clients), Regions: len(o.Scenario.Topology.Regions),
-		Operations: countOperations(o.History, o.kindNamer()), Notes: o.notes(q),
+		Figures: f, Operations: f.Operations, Latency: f.All.Latency, FirstAnswer: f.FirstAnswer, Notes: o.notes(q),
 		Events: o.Events, Virtual: int64(o.End), Cut: o.Cut, Probes: len(o.Probes),
 		Trace: fmt.Sprintf("%016x", o.Hash), Spacing: sim.CheckpointEvery(), Checkpoints: o.Checkpoints,
 		Inspection: o.Inspection, Stacks: o.Stacks, Explanation: o.Explanation, Measurements: o.Measurements,
 		Features: o.Features, Spaces: o.Spaces, Warnings: o.Setup.warnings(), Conditions: o.Setup.conditional,
-		Design: o.design(), Exposures: o.exposures(), Permitted: guarantee.CountPermitted(o.Verdicts), Parameters: o.parameters(),
+		Design: o.design(), Exposures: o.exposures(f), Permitted: guarantee.CountPermitted(o.Verdicts), Parameters: o.parameters(),
 	}
 	out.Circumstances = o.circumstances(out.Exposures)
 	out.LostData, out.Triage = o.LostData, o.Triage
 	if o.Setup.Real {
 		out.Trace, out.Checkpoints = run.NoTrace, nil
-	}
-	if first, ok := o.requests().FirstAnswer(); ok {
-		started := o.requests().AfterStartup(measure.Period{To: time.Duration(o.End)})
-		out.FirstAnswer, out.Latency = int64(first), cmp.Or(checker.LatencySince(o.History, int64(started.From)), checker.LatencyOf(o.History))
 	}
 	for _, t := range o.Scenario.RoundTrips(o.Setup.Network) {
 		out.RoundTrips = append(out.RoundTrips, run.RoundTrip{From: t.A, To: t.B, Min: int64(t.Min), Max: int64(t.Max), Assumed: t.Assumed})
@@ -203,6 +208,9 @@ func (o *Outcome) notes(q run.Request) []string {
 		if count[d] > 1 {
 			d += fmt.Sprintf(" (%d times)", count[d])
 		}
+		if checker.Worst(o.Verdicts...) != checker.Violation {
+			d = "an exit that the faults explain: " + d
+		}
 		notes = append(notes, d)
 	}
 	if more := len(causes) - maxDeathNotes; more > 0 {
@@ -217,59 +225,12 @@ func (o *Outcome) notes(q run.Request) []string {
 	return notes
 }
 
-// Transaction is the kind under which operations with several actions are counted.
-const Transaction = "transaction"
-
 // kindNamer returns a function that names the kind under which an operation is counted.
 func (o *Outcome) kindNamer() func(*history.Op) string {
-	several := Transaction
-	if o.Reporter != nil {
-		several = o.Reporter.BatchName()
-	}
 	return func(op *history.Op) string {
-		switch {
-		case op.Kind != "":
-			return op.Kind
-		case len(op.Actions) == 1:
-			return op.Actions[0].F.String()
+		if op.Kind == "" && len(op.Actions) != 1 && o.Reporter != nil {
+			return o.Reporter.BatchName()
 		}
-		return several
+		return figures.KindOf(op)
 	}
-}
-
-// countOperations counts by kind and outcome: first single actions, then transactions, then the
-// kinds that clients have named. Attempts that were rolled back to a savepoint are not counted.
-func countOperations(h *history.History, kindOf func(*history.Op) string) []run.OpCount {
-	const transactionRank, namedRank = 1 << 16, 1<<16 + 1
-	var counts []run.OpCount
-	index, rank := map[string]int{}, map[string]int{}
-	for i := range h.Ops {
-		op := &h.Ops[i]
-		if op.Err == history.Undone {
-			continue
-		}
-		kind, order := kindOf(op), transactionRank
-		if op.Kind != "" {
-			order = namedRank
-		} else if len(op.Actions) == 1 {
-			order = int(op.Actions[0].F)
-		}
-		at, seen := index[kind]
-		if !seen {
-			at, counts = len(counts), append(counts, run.OpCount{Kind: kind})
-			index[kind], rank[kind] = at, order
-		}
-		switch op.Outcome {
-		case history.OK:
-			counts[at].OK++
-		case history.Fail:
-			counts[at].Failed++
-		default:
-			counts[at].Info++
-		}
-	}
-	slices.SortFunc(counts, func(a, b run.OpCount) int {
-		return cmp.Or(cmp.Compare(rank[a.Kind], rank[b.Kind]), strings.Compare(a.Kind, b.Kind))
-	})
-	return counts
 }

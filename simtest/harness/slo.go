@@ -43,9 +43,9 @@ func (o *Outcome) judgeSLO(slo *spec.SLO, end time.Duration) checker.Verdict {
 		j.roundTrip = max(j.roundTrip, trip.Max)
 	}
 	v, overall := j.judge()
-	if first, _ := j.requests.FirstAnswer(); v.Valid == checker.Violation && j.window.From < first {
+	if first := time.Duration(checker.FirstAnswer(j.requests.History, nil)); v.Valid == checker.Violation && j.window.From < first {
 		// While a quorum is left, the wait for the first answer may be the ordinary set-up.
-		j.requests.FirstFault = o.firstQuorumLoss()
+		j.requests.FirstFault = orNever(o.firstQuorumLoss())
 		j.window = j.requests.AfterStartup(period)
 		if afterSetup, _ := j.judge(); afterSetup.Valid != checker.Violation {
 			v.Valid, v.Details = checker.Unknown, []string{v.Summary}
@@ -63,7 +63,7 @@ func (o *Outcome) judgeSLO(slo *spec.SLO, end time.Duration) checker.Verdict {
 func (j *sloJudge) judge() (v checker.Verdict, overall []objectiveResult) {
 	v = checker.Verdict{Check: SLOCheck, Valid: checker.OK}
 	overall = j.judgeClients("")
-	if first, _ := j.requests.FirstAnswer(); first >= j.window.To && len(j.requests.History.Ops) > 0 {
+	if first := time.Duration(checker.FirstAnswer(j.requests.History, nil)); first >= j.window.To && len(j.requests.History.Ops) > 0 {
 		v.Valid, v.Summary = checker.Violation, fmt.Sprintf("the system never served: no request of the workload was answered in %v", j.window.To)
 		return v, overall
 	}

@@ -35,10 +35,10 @@ func (o *Outcome) timeOf(v *checker.Verdict, event uint64) int64 {
 // openingFinding returns the finding with which a report begins: the earliest that is not known.
 func (o *Outcome) openingFinding(q run.Request, out *run.Result) *run.Finding {
 	known := o.Setup.Known(q)
-	if o.Explanation != nil || len(out.Findings) == 0 {
-		return known.FirstNew(out) // that is the one which was explained
+	if fresh := known.New(out); o.Explanation == nil && len(fresh) > 0 {
+		return fresh[0]
 	}
-	return &out.Findings[max(0, slices.IndexFunc(out.Findings, func(f run.Finding) bool { return !known.Has(f.Name) }))]
+	return known.FirstNew(out) // that is the one which was explained
 }
 
 // isAboutNodes reports whether the nodes may be at fault. A race or a broken invariant of an application
@@ -53,7 +53,7 @@ func isAboutNodes(f *run.Finding, out *run.Result) bool {
 func (o *Outcome) newTimelineRecorder(f *run.Finding) *timeline.Recorder {
 	s := timeline.Subject{
 		Title: f.Title, Check: f.Check, Message: f.Message, Event: f.Event, At: sim.Time(f.At), LastCorrect: sim.Time(f.LastCorrect),
-		Stalled: f.Exit == run.ExitLiveness, Topology: o.Topology, Faults: o.StartedFaults(), Losses: o.PowerLosses,
+		Stalled: f.Exit == run.ExitLiveness, History: o.History, Topology: o.Topology, Faults: o.StartedFaults(), Losses: o.PowerLosses,
 	}
 	// Samples find a wrong state late. What happened after a client saw it cannot be its cause.
 	if first := f.Earliest(); f.LastCorrect > 0 && first.Event > 0 {

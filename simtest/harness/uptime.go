@@ -7,13 +7,14 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/simtest/measure"
 	"simulacrum/simtest/spec"
 )
 
 const (
 	// minOutage is the length from which a wait is an outage, whatever the objectives are.
-	minOutage = time.Duration(checker.MinOutage)
+	minOutage = time.Duration(figures.MinOutage)
 	// budgetParts sets the precision of an availability objective: a wait matters if it takes this
 	// part of the downtime that the objective allows.
 	budgetParts = 10
@@ -29,6 +30,8 @@ type uptime struct {
 	// waits are the periods in which they had requests outstanding and got no answer. The last may end
 	// after the window.
 	waits []measure.Period
+	// long are their outages, which a few answers do not end.
+	long []measure.Period
 	// onlyCalm keeps the waits at faults out of the usual latency, even if there are no others.
 	onlyCalm bool
 }
@@ -38,8 +41,10 @@ func (j *sloJudge) judgeUptime(region string) (results []objectiveResult) {
 	if j.slo.Availability == nil && j.slo.LongestOutage == nil {
 		return nil
 	}
-	waits, asked := j.requests.Waits(region, j.window, time.Nanosecond)
+	group := j.requests.Group(region)
+	waits, asked := j.requests.Within(j.window, region, group.Silences())
 	u := uptime{sloJudge: j, region: region, waits: waits}
+	u.long, _ = j.requests.Within(j.window, region, group.Outages)
 	add := func(ob spec.Obligation, judge func(uptime) objectiveResult) {
 		r := vacuous("no request was made after the warm-up")
 		if asked && j.window.To > j.window.From { // a replayed session may end before the warm-up
@@ -111,11 +116,15 @@ func (u uptime) outages(stall time.Duration) (outages []measure.Period) {
 	if limit := u.slo.LongestOutage; limit != nil && *limit > 0 {
 		shortest = min(shortest, time.Duration(*limit)+1)
 	}
+	outages = slices.Clone(u.long)
 	for _, w := range u.waits {
-		if length := w.To - w.From; length >= shortest || length >= stall && u.isAtFault(w) {
-			w.From = max(w.From, u.window.From)
+		isCounted := func(long measure.Period) bool { return w.From < long.To && long.From < w.To }
+		if length := w.To - w.From; (length >= shortest || length >= stall && u.isAtFault(w)) && !slices.ContainsFunc(u.long, isCounted) {
 			outages = append(outages, w)
 		}
+	}
+	for i := range outages {
+		outages[i].From = max(outages[i].From, u.window.From)
 	}
 	return outages
 }

@@ -10,7 +10,10 @@ import (
 
 	"simulacrum/db/server"
 	"simulacrum/internal/app/outside"
+	"simulacrum/internal/verdict/figures/figurestest"
 	"simulacrum/scenarios"
+	"simulacrum/scenarios/runner"
+	"simulacrum/simtest/run"
 )
 
 // TestSessionReplays claims that a driver works on a simulated cluster through the loss of a region, and that the session replays without it,
@@ -57,6 +60,13 @@ func TestSessionReplays(t *testing.T) {
 		t.Logf("%s %s: %s", v.Check, v.Valid, v.Summary)
 	}
 	checkReplays(t, dir, live)
+	q := run.Request{Scenario: filepath.Join(dir, ScenarioFile), Seed: 3, Out: t.TempDir()}
+	if _, err := (runner.Scenarios{}).Run(q); err != nil {
+		t.Fatal(err)
+	}
+	if got := figurestest.CheckFolder(t, q.Out, nil); got.LongestOutage == "" {
+		t.Errorf("the insert that waited for the region's failover is no outage: %+v", got)
+	}
 }
 
 // checkReplays replays the recording of a session exactly, and then by its responses.

@@ -1,7 +1,12 @@
 // The live page. It receives State from /events and polls /activity.
 const clock = (seconds) => seconds.toFixed(1) + " s";
 
+// A double click would inject a fault twice.
+let lastPost = {};
 async function post(path, body) {
+  const now = performance.now();
+  if (path === lastPost.path && body === lastPost.body && now - lastPost.at < 600) return;
+  lastPost = { path, body, at: now };
   try {
     const response = await fetch(path, { method: "POST", body });
     $("wrong").textContent = response.ok ? "" : await response.text();
@@ -11,6 +16,10 @@ async function post(path, body) {
 }
 $("ask").onsubmit = (e) => { e.preventDefault(); if ($("text").value.trim()) post("/fault", $("text").value); };
 $("heal").onclick = () => post("/heal");
+$("end").onclick = async () => {
+  [$("end").disabled, $("verdict").hidden, $("verdict").textContent] = [true, false, "The faults heal, and the session is judged …"];
+  $("verdict").textContent = await fetch("/end", { method: "POST" }).then((response) => response.text(), () => "The session has ended. Its terminal has the verdict.");
+};
 
 let nodes = [];
 function showState(s) {
@@ -20,6 +29,7 @@ function showState(s) {
   $("kept").textContent = s.kept < 99 ? `runs at ${s.kept.toFixed(0)} % of real time` : "";
   nodes = (s.regions || []).flatMap((r) => r.nodes);
   showCluster($("regions"), s.regions || [], (fault) => post("/fault", fault));
+  for (const n of nodes) $("node-" + n.name).dataset.faults = (n.faults || []).join(", ");
   const faults = (s.faults || []).slice(-20).reverse();
   update($("faults"), faults, () => faults.length
     ? faults.map((f) => make("li", f.active ? "" : "over", (f.began ? f.began + " " : "pending: ") + f.text + (f.active ? "" : " (ended)")))

@@ -94,9 +94,10 @@ type Session struct {
 	workloadEnd sim.Time      // see WorkloadEnd
 	unsupported string        // see Unsupported
 
-	done   chan struct{}
-	result *scenarios.Result
-	err    error
+	done        chan struct{}
+	endRequests chan func(verdict string)
+	result      *scenarios.Result
+	err         error
 
 	startErr error // final once ready is closed
 }
@@ -134,7 +135,8 @@ func Start(cfg Config) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Session{cfg: cfg, resolved: r, readings: readings, conns: map[uint64]*client{}, wake: make(chan struct{}, 1), ready: make(chan struct{}), done: make(chan struct{})}
+	s := &Session{cfg: cfg, resolved: r, readings: readings, conns: map[uint64]*client{}, wake: make(chan struct{}, 1), ready: make(chan struct{}), done: make(chan struct{}),
+		endRequests: make(chan func(string))}
 	s.preparePast()
 	if err = s.listen(); err == nil {
 		err = s.keep()

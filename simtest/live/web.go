@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -48,6 +50,8 @@ type NodeState struct {
 	URL      string `json:"url"`
 	Leases   int    `json:"leases"`
 	Replicas int    `json:"replicas"`
+	// Faults are the kinds that act on it now.
+	Faults []string `json:"faults,omitempty"`
 }
 
 // FaultState is a fault that was asked for.
@@ -109,6 +113,12 @@ func (s *Session) look(st *State) {
 			x.Leases = len(s.v.Cluster().Leases(n.Name()))
 			n.Server().VisitReplicas(func(*replica.Replica) bool { x.Replicas++; return true })
 		}
+		for _, f := range s.v.Faults() {
+			isActive := f.Done > 0 && (f.End >= now || f.Fault.Kind == nemesis.ClockStep)
+			if kind := f.Fault.Kind.String(); isActive && slices.Contains(f.Fault.Targets(s.resolved.Topology), x.Name) && !slices.Contains(x.Faults, kind) {
+				x.Faults = append(x.Faults, kind)
+			}
+		}
 		r := &st.Regions[len(st.Regions)-1]
 		r.Nodes = append(r.Nodes, x)
 	}
@@ -147,6 +157,7 @@ func withoutTime(f nemesis.Fault) string {
 //	GET /metrics   the metrics of all nodes, in Prometheus's format
 //	POST /fault    the body is a fault: crash region:us-east for 20s
 //	POST /heal     all faults end
+//	POST /end      the session ends, and the response is its verdict; see EndRequests
 func (s *Session) Serve(port int) (url string, err error) {
 	mux := http.NewServeMux()
 	mux.Handle("GET /{$}", webui.Page(pageHTML, "", pageJS))
@@ -172,6 +183,7 @@ func (s *Session) Serve(port int) (url string, err error) {
 		}
 	})
 	mux.HandleFunc("POST /heal", func(http.ResponseWriter, *http.Request) { s.Heal() })
+	mux.HandleFunc("POST /end", s.serveEnd)
 	web, url, err := webui.Serve(port, mux)
 	if err != nil {
 		return "", err
@@ -180,6 +192,31 @@ func (s *Session) Serve(port int) (url string, err error) {
 	defer s.mu.Unlock()
 	s.web = web
 	return url, nil
+}
+
+// EndRequests receives a function when the page asks to end the session. The receiver must stop the session,
+// and call that with the verdict. It returns once the page has it.
+func (s *Session) EndRequests() <-chan func(verdict string) { return s.endRequests }
+
+func (s *Session) serveEnd(w http.ResponseWriter, _ *http.Request) {
+	s.mu.Lock()
+	web := s.web
+	verdict, written := make(chan string), make(chan struct{})
+	select {
+	case s.endRequests <- func(text string) { verdict <- text; <-written; web.Close() }:
+		s.web = nil // Stop must leave the server open for this response
+		s.mu.Unlock()
+	default:
+		s.mu.Unlock()
+		http.Error(w, "Only the program that has started this session can end it.", http.StatusConflict)
+		return
+	}
+	defer close(written)
+	text := <-verdict
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.Header().Set("Content-Length", strconv.Itoa(len(text)))
+	io.WriteString(w, text)
+	_ = http.NewResponseController(w).Flush() // the page may have been closed
 }
 
 func (s *Session) events(w http.ResponseWriter, r *http.Request) {

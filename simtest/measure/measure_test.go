@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/verdict/figures"
 )
 
 func TestMeasure(t *testing.T) {
@@ -23,7 +24,7 @@ func TestMeasure(t *testing.T) {
 	add("c2", "write", 6000, 6001, history.Fail, "refused")
 	add("c2", "write", 6001, 6002, history.Fail, RolledBack)
 	add("c2", "write", 6002, 6002, history.Fail, history.Undone)
-	r := Requests{History: h, KindOf: func(op *history.Op) string { return op.Kind }, Regions: map[string]string{"c1": "east", "c2": "west"}}
+	r := Requests{Run: figures.Run{History: h, KindOf: func(op *history.Op) string { return op.Kind }, Regions: map[string]string{"c1": "east", "c2": "west"}}}
 	s := r.Measure(Period{From: 2 * time.Second, To: 12 * time.Second}, []Period{{"late", 7 * time.Second, 9 * time.Second}})
 
 	got := map[Key]float64{}

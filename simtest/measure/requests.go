@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/verdict/figures"
 )
 
 // RolledBack is the error of a transaction that its client chose to roll back. Such a transaction
@@ -14,45 +15,12 @@ import (
 const RolledBack = "rolled back by its client"
 
 // Requests is a history with the kind of each operation and the region of each client.
-type Requests struct {
-	History *history.History
-	KindOf  func(*history.Op) string
-	Regions map[string]string // by client
-	// FirstFault is when the first fault began, or nil if none did. It ends the start-up, which is not
-	// measured: see checker.UptimeAfterStartup.
-	FirstFault *time.Duration
-}
+type Requests struct{ figures.Run }
 
-// clientsOf returns a filter for the clients of a region; "" selects all.
-func (r Requests) clientsOf(region string) func(client string) bool {
-	return func(client string) bool { return region == "" || r.Regions[client] == region }
-}
-
-// firstFault returns FirstFault in nanoseconds, or history.Never.
-func (r Requests) firstFault() int64 {
-	if r.FirstFault == nil {
-		return history.Never
-	}
-	return int64(*r.FirstFault)
-}
-
-// Availability returns the verdict that describes the availability after the start-up.
-func (r Requests) Availability() checker.Verdict {
-	return checker.Availability(r.History, r.Regions, r.firstFault())
-}
-
-// FirstAnswer returns when the system first answered a request. ok is false if it never did.
-func (r Requests) FirstAnswer() (at time.Duration, ok bool) {
-	first := checker.FirstAnswer(r.History, nil)
-	return time.Duration(first), first != history.Never
-}
-
-// AfterStartup returns the part of a period that follows the first answer, or the first fault if
-// that is earlier. If neither lies before the period's end, it returns all of the period: a system
-// that does not start is unavailable.
+// AfterStartup returns the part of a period that follows the start-up. It returns all of the period if the
+// start-up outlasts it: a system that does not start is unavailable.
 func (r Requests) AfterStartup(p Period) Period {
-	first, _ := r.FirstAnswer()
-	if start := min(first, time.Duration(r.firstFault())); start < p.To {
+	if start := time.Duration(r.Start()); start < p.To {
 		p.From = max(p.From, start)
 	}
 	return p
@@ -71,9 +39,7 @@ func (r Requests) Select(kind, region string) []*history.Op {
 	return ops
 }
 
-func isRequest(op *history.Op) bool {
-	return op.Purpose == history.ForWorkload && op.Err != history.Undone && op.Err != RolledBack
-}
+func isRequest(op *history.Op) bool { return figures.IsRequest(op) && op.Err != RolledBack }
 
 // Kinds returns the kinds of the requests that began in a period, sorted.
 func (r Requests) Kinds(p Period) []string {
@@ -91,7 +57,7 @@ func (r Requests) Kinds(p Period) []string {
 // waited nor made a request in it.
 func (r Requests) Downtime(region string, p Period) (total, longest time.Duration, ok bool) {
 	p = r.AfterStartup(p)
-	outages, ok := r.Waits(region, p, checker.MinOutage)
+	outages, ok := r.Within(p, region, r.Group(region).Outages)
 	for _, outage := range outages {
 		d := min(outage.To, p.To) - max(outage.From, p.From)
 		total += d
@@ -100,24 +66,23 @@ func (r Requests) Downtime(region string, p Period) (total, longest time.Duratio
 	return total, longest, ok
 }
 
-// Waits returns the times of at least the given length in which the clients of a region ("" for all)
-// had requests outstanding and got no answer. Each overlaps the period, and may extend beyond it.
-// ok is as for Downtime.
-func (r Requests) Waits(region string, p Period, shortest time.Duration) (waits []Period, ok bool) {
-	if first, _ := r.FirstAnswer(); first >= p.To || checker.FirstAnswer(r.History, r.clientsOf(region)) == history.Never {
-		asked := slices.ContainsFunc(r.Select("", region), func(op *history.Op) bool { return op.Call < int64(p.To) })
-		if !asked {
+// Within returns those outages of a region's clients that overlap a period. That is the whole period if they
+// were never answered, or the system had not started by its end. ok is as for Downtime.
+func (r Requests) Within(p Period, region string, outages []checker.Window) (within []Period, ok bool) {
+	requests := r.Select("", region)
+	if checker.FirstAnswer(r.History, nil) >= int64(p.To) || !slices.ContainsFunc(requests, checker.Answered) {
+		if !slices.ContainsFunc(requests, func(op *history.Op) bool { return op.Call < int64(p.To) }) {
 			return nil, false
 		}
 		return []Period{p}, true
 	}
-	for _, w := range checker.UptimeAtPrecision(r.History, r.clientsOf(region), r.firstFault(), int64(shortest)).Outages {
+	for _, w := range outages {
 		if min(w.To, int64(p.To)) > max(w.From, int64(p.From)) {
-			waits = append(waits, Period{From: time.Duration(w.From), To: time.Duration(w.To)})
+			within = append(within, Period{From: time.Duration(w.From), To: time.Duration(w.To)})
 		}
 	}
 	overlaps := func(op *history.Op) bool { return op.Call < int64(p.To) && op.Return >= int64(p.From) }
-	return waits, len(waits) > 0 || slices.ContainsFunc(r.Select("", region), overlaps)
+	return within, len(within) > 0 || slices.ContainsFunc(requests, overlaps)
 }
 
 // Measure returns the metrics that come from the history, for the window and for each phase.
@@ -179,9 +144,8 @@ func (s *Set) addOperations(key Key, ops []*history.Op, p, started Period) {
 	}
 }
 
-// percentileMillis returns the nearest-rank percentile of sorted nanoseconds, in milliseconds.
 func percentileMillis(sorted []int64, percent int) float64 {
-	return float64(sorted[(len(sorted)*percent+99)/100-1]) / 1e6
+	return float64(figures.Percentile(sorted, percent)) / 1e6
 }
 
 // addSeries adds throughput and latency over time, by the time of the answers.

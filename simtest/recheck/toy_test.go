@@ -12,6 +12,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/internal/verdict/report"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
@@ -229,7 +230,7 @@ func (*toyRun) Stacks() (string, bool)             { return "", false }
 func (*toyRun) DescribeWaits(*history.Op) []string { return nil }
 func (*toyRun) Counters() []metrics.Value          { return nil }
 func (*toyRun) Measure(*metrics.Set)               {}
-func (*toyRun) BatchName() string                  { return harness.Transaction }
+func (*toyRun) BatchName() string                  { return figures.Transaction }
 func (*toyRun) InjectedFaults() []report.Fault     { return nil }
 func (*toyRun) Diagnose(*harness.Outcome, string, func() bool) harness.Diagnosis {
 	return harness.Diagnosis{}

@@ -2,6 +2,7 @@ package run
 
 import (
 	"simulacrum/checker"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/internal/verdict/guarantee"
 )
 
@@ -74,17 +75,9 @@ const (
 // that had an effect between the workload's first operation and the last one that was checked.
 type Exposure struct {
 	Failure Failure `json:"failure"`
-	// InFlight counts the requests that were outstanding when such a fault began, and Transactions
-	// those of them that were transactions.
-	InFlight     int `json:"in_flight,omitempty"`
-	Transactions int `json:"transactions_in_flight,omitempty"`
-	// Requests counts those that overlapped such a fault, and Answered those of them that succeeded.
-	Requests int `json:"requests,omitempty"`
-	Answered int `json:"answered,omitempty"`
-	// Outage is the longest outage of all clients that overlapped such a fault.
-	Outage int64 `json:"outage_ns,omitempty"`
-	// Recovery is the longest time by which an outage of one region's clients outlasted such a fault.
-	Recovery int64 `json:"recovery_ns,omitempty"`
+	// First is when the first such fault began.
+	First int64 `json:"first_ns,omitempty"`
+	figures.Impact
 	// AtRisk is set if the failure has met the work of the clients. Requests must have succeeded before
 	// its end and after its start, and some before the run's faults had healed.
 	AtRisk bool `json:"at_risk,omitempty"`

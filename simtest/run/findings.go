@@ -18,8 +18,10 @@ type Finding struct {
 	Name  string              `json:"name"`
 	Kind  checker.AnomalyKind `json:"kind"`
 	Title string              `json:"title"` // of the kind
-	Check string              `json:"check"`
-	Exit  int                 `json:"exit"`
+	// Subject is that of checker.Anomaly.
+	Subject string `json:"subject,omitempty"`
+	Check   string `json:"check"`
+	Exit    int    `json:"exit"`
 	// Message is the first line of the check's text on the first occurrence.
 	Message string `json:"message"`
 	// At is when it became evident, and Event in which event. Either is 0 if it is not known.
@@ -53,28 +55,34 @@ func (r *Result) anomalies() (all []Finding) {
 }
 
 // anomaliesOf returns the anomalies of one violation. kinds are those that its check has reported.
-func anomaliesOf(v *Verdict, kinds []checker.Anomaly) []Finding {
+func anomaliesOf(v *Verdict, kinds []checker.Anomaly) (all []Finding) {
 	first := Finding{Kind: kinds[0].Kind, Check: v.Check, Exit: v.Exit(), LastCorrect: v.LastCorrect, Ops: v.Ops}
 	if !v.Unlocated {
 		first.At, first.Event = v.At, v.Event
+	}
+	if kinds[0].Subject != "" {
+		return anomaliesBySubject(v, first, kinds)
 	}
 	for _, a := range kinds {
 		if a.At > 0 && (first.At == 0 || a.At < first.At) {
 			first.At = a.At
 		}
-		if anomaly := guarantee.Describe(a.Kind, v.Check); anomaly.IsOfHistory() {
-			first.addAliases(anomaly.Title)
+		if other := (Finding{Kind: a.Kind, Check: v.Check, Exit: first.Exit, At: a.At}); other.isOfHistory() {
+			other.describe(v.Summary, v.Evidence)
+			if first.addAliases(other.Title); a.Kind != first.Kind {
+				all = append(all, other)
+			}
 		}
 	}
 	quoted := slices.IndexFunc(v.Details, func(detail string) bool { return isQuotedBy(v.Summary, detail) })
 	if quoted < 0 {
 		first.describe(v.Summary, v.Evidence)
-		return []Finding{first}
+		return append([]Finding{first}, all...)
 	}
 	// A summary that quotes a detail is only the first of a list of problems.
 	first.describe(v.Details[quoted], v.Evidence)
 	first.Message = shortLine(v.Summary)
-	all := []Finding{first}
+	all = append([]Finding{first}, all...)
 	for i := quoted + 1; i < len(v.Details); i++ {
 		place, _ := pattern.CutPlace(v.Details[i])
 		if place.At == 0 && first.scope() != guarantee.Process { // without a time, it may be a note on the first
@@ -91,6 +99,21 @@ func anomaliesOf(v *Verdict, kinds []checker.Anomaly) []Finding {
 	return all
 }
 
+// anomaliesBySubject returns one anomaly for each subject. The verdict's summary and event are of the earliest.
+func anomaliesBySubject(v *Verdict, earliest Finding, kinds []checker.Anomaly) (all []Finding) {
+	first := slices.MinFunc(kinds, func(a, b checker.Anomaly) int { return cmp.Compare(a.At, b.At) })
+	for i, a := range kinds {
+		f, text := earliest, v.Summary
+		if a != first && i < len(v.Details) {
+			f, text = Finding{Check: v.Check, Exit: v.Exit(), At: a.At}, v.Details[i]
+		}
+		f.Kind, f.Subject, f.Detail = a.Kind, a.Subject, i
+		f.describe(text, v.Evidence)
+		all = append(all, f)
+	}
+	return all
+}
+
 func isQuotedBy(summary, detail string) bool {
 	line, _, _ := strings.Cut(detail, "\n")
 	line = strings.TrimSuffix(line, ".")
@@ -99,12 +122,10 @@ func isQuotedBy(summary, detail string) bool {
 
 // describe sets the title, the message and the name from the check's text on the anomaly.
 func (f *Finding) describe(text, evidence string) {
-	anomaly := guarantee.Describe(f.Kind, f.Check)
-	f.Title, f.Message = anomaly.Title, shortLine(text)
-	f.Name = f.Title
-	// These messages only count operations or list digests, which says nothing about the cause.
-	hasOneMessage := anomaly.IsOfHistory() || f.Kind == checker.DivergentReplicas || f.LastCorrect > 0
-	if words := pattern.OfMessage(text); words != "" && !hasOneMessage {
+	f.Title, f.Message = guarantee.Describe(f.Kind, f.Check).Title, shortLine(text)
+	if f.Name = f.Title; f.Subject != "" {
+		f.Name += ": " + shortLine(f.Subject)
+	} else if words := pattern.OfMessage(text); words != "" && f.needsMessage() {
 		f.Name += ": " + words
 	}
 	// Many panics have one message, such as that of a nil pointer.
@@ -114,6 +135,38 @@ func (f *Finding) describe(text, evidence string) {
 	if evidence != "" {
 		f.Name += ", " + evidence
 	}
+}
+
+func (f *Finding) isOfHistory() bool { return guarantee.Describe(f.Kind, f.Check).IsOfHistory() }
+
+// needsMessage reports whether only its message distinguishes the anomaly from others of its kind. Other messages
+// count operations or list digests, which says nothing about the cause.
+func (f *Finding) needsMessage() bool {
+	return f.Subject == "" && !f.isOfHistory() && f.Kind != checker.DivergentReplicas && f.LastCorrect == 0 && f.Name != burstName
+}
+
+// Headline returns the finding as a sentence. Where the name has the pattern of a message, it quotes the message.
+func (f *Finding) Headline() string {
+	if _, message := pattern.CutPlace(f.Message); f.needsMessage() && message != "" {
+		return f.Title + ": " + message
+	}
+	return f.Name
+}
+
+// Distinct returns the consequences that may well have a cause of their own, and which knowing the finding
+// therefore does not excuse. The others are further views of it.
+func (f *Finding) Distinct() (all []*Finding) {
+	for i := range f.Consequences {
+		c := &f.Consequences[i]
+		isView := slices.Contains(f.Aliases, c.Name) && c.Subject == ""
+		if c.isOfHistory() {
+			isView = guarantee.IsUnspecific(c.Kind) && f.isOfHistory()
+		}
+		if !isView {
+			all = append(all, c)
+		}
+	}
+	return all
 }
 
 func shortLine(text string) string {
@@ -158,5 +211,8 @@ func (f *Finding) IsLike(other *Finding) bool {
 	if f.Kind != other.Kind || f.Exit != other.Exit {
 		return false
 	}
-	return guarantee.Describe(f.Kind, f.Check).IsOfHistory() || f.Check == other.Check && pattern.OfMessage(f.Message) == pattern.OfMessage(other.Message)
+	if f.Subject != "" {
+		return f.Subject == other.Subject
+	}
+	return f.isOfHistory() || f.Check == other.Check && pattern.OfMessage(f.Message) == pattern.OfMessage(other.Message)
 }

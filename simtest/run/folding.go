@@ -130,7 +130,7 @@ func mergeHistoryChecks(anomalies []Finding) (merged []Finding) {
 			f := &merged[first]
 			f.addAliases(a.Aliases...)
 			a.Aliases = nil
-			if a.Name != f.Name {
+			if a.Name != f.Name && !slices.ContainsFunc(f.Consequences, func(c Finding) bool { return c.Name == a.Name && c.Check == a.Check }) {
 				f.Consequences = append(f.Consequences, a)
 			}
 		}
@@ -142,6 +142,9 @@ func mergeHistoryChecks(anomalies []Finding) (merged []Finding) {
 // Among violations of safety, the other one must not have begun before f.
 func (f *Finding) explains(other *Finding) bool {
 	cause, effect := f.scope(), other.scope()
+	if f.Kind == other.Kind && f.Subject != other.Subject {
+		return false
+	}
 	if f.Event > 0 && f.Event == other.Event {
 		return true
 	}

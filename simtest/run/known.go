@@ -33,14 +33,25 @@ func (k Known) Flags() (flags string) {
 	return flags
 }
 
+// New returns the anomalies of a run that are not known: its findings, and the distinct consequences of known ones.
+func (k Known) New(r *Result) (all []*Finding) {
+	for i := range r.Findings {
+		if f := &r.Findings[i]; !k.Has(f.Name) {
+			all = append(all, f)
+		} else {
+			all = append(all, slices.DeleteFunc(f.Distinct(), func(c *Finding) bool { return k.Has(c.Name) })...)
+		}
+	}
+	return all
+}
+
 // FirstNew returns the finding of a run that is worth debugging: the earliest of the gravest that are
 // not known. If all are known, it chooses among those. It returns nil if the run has none.
 func (k Known) FirstNew(r *Result) *Finding {
-	for _, mayBeKnown := range []bool{false, true} {
+	for _, candidates := range [][]*Finding{k.New(r), Known(nil).New(r)} {
 		for _, exit := range []int{ExitSafety, ExitLiveness} {
-			i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Exit == exit && (mayBeKnown || !k.Has(f.Name)) })
-			if i >= 0 {
-				return &r.Findings[i]
+			if i := slices.IndexFunc(candidates, func(f *Finding) bool { return f.Exit == exit }); i >= 0 {
+				return candidates[i]
 			}
 		}
 	}
@@ -50,10 +61,8 @@ func (k Known) FirstNew(r *Result) *Finding {
 // Exit returns the exit code that a run would have without its known findings.
 func (k Known) Exit(r *Result) int {
 	exit := r.ExitWithoutFindings()
-	for _, f := range r.Findings {
-		if !k.Has(f.Name) {
-			exit = Gravest(exit, f.Exit)
-		}
+	for _, f := range k.New(r) {
+		exit = Gravest(exit, f.Exit)
 	}
 	return exit
 }

@@ -22,6 +22,7 @@ type Request struct {
 	Plan     string        // file of a recorded fault plan; "": drawn from the seed
 	Fork     *Fork         // nil: one seed all along
 	Record   *Window       // events to keep; nil: none
+	Story    string        // the operation or the key whose timeline is wanted, or ""
 	Why      uint64        // event whose chain of causes is wanted; 0: none
 	Start    bool          // the cause of event 0 is wanted, which is the beginning of the run
 	Out      string        // folder for the run's files; "": none are written

@@ -2,6 +2,7 @@ package run
 
 import (
 	"simulacrum/checker"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/internal/verdict/report"
 	"simulacrum/sim/space"
 	"simulacrum/simtest/measure"
@@ -22,8 +23,8 @@ type Result struct {
 	RoundTrips []RoundTrip      `json:"round_trips,omitempty"`
 	Faults     []FaultCount     `json:"faults,omitempty"`
 	Operations []OpCount        `json:"operations,omitempty"`
-	Latency    *checker.Latency `json:"latency,omitempty"` // nil: no operation succeeded
-	Messages   []report.Cost    `json:"messages,omitempty"`
+	Latency    *figures.Latency `json:"latency,omitempty"` // nil: no request was answered
+	Figures    *figures.Figures `json:"figures,omitempty"`
 	Ranges     []EventCount     `json:"range_events,omitempty"`        // of every kind that there is
 	Flows      *Flows           `json:"distributed_queries,omitempty"` // nil: there were none
 	Verdicts   []Verdict        `json:"verdicts,omitempty"`
@@ -69,6 +70,8 @@ type Result struct {
 	FirstAnswer int64 `json:"first_answer_ns,omitempty"`
 	// LostData names the tables and other data that were lost with the disks that the plan destroyed.
 	LostData []string `json:"lost_data,omitempty"`
+	// Story is what -story asked for.
+	Story *report.Timeline `json:"story,omitempty"`
 	// Stacks is what -stacks asked for.
 	Stacks string `json:"stacks,omitempty"`
 	// Goals are the assertions that some run of a sweep must satisfy. The count is 1 if this run did.
@@ -169,13 +172,8 @@ type EventCount struct {
 	Check string `json:"check,omitempty"`
 }
 
-// OpCount is one kind of client operation by outcome.
-type OpCount struct {
-	Kind   string `json:"kind"`
-	OK     int64  `json:"ok"`
-	Failed int64  `json:"failed"`
-	Info   int64  `json:"info"` // no answer: it may or may not have happened
-}
+// OpCount counts the operations of one kind by outcome.
+type OpCount = figures.Operations
 
 // Verdict is the finding of one check.
 type Verdict struct {

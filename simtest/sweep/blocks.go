@@ -102,7 +102,7 @@ func brief(r *run.Result) *run.Result {
 		return r
 	}
 	short := *r
-	short.Topology, short.RoundTrips, short.Faults, short.Operations, short.Messages, short.Ranges, short.Unreached = "", nil, nil, nil, nil, nil, nil
+	short.Topology, short.RoundTrips, short.Faults, short.Operations, short.Figures, short.Ranges, short.Unreached = "", nil, nil, nil, nil, nil, nil
 	short.Goals, short.Coverage = nil, nil
 	short.Design, short.Exposures, short.Sketch, short.Chart, short.Parameters = nil, nil, nil, nil, nil
 	short.Verdicts = slices.Clone(r.Verdicts)

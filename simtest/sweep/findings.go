@@ -71,7 +71,7 @@ func (f *finding) add(t *tally, g failureGroup) {
 	if e := g.Smallest; f.Failed == 0 || e.compare(f.group.Smallest) < 0 {
 		f.Smallest = analysis.Run{Scenario: t.Scenario, Seed: e.Seed}
 		f.Exit, f.Outcome, f.Reason = e.Exit, run.Outcomes[e.Exit], e.Reason
-		f.Anomaly, f.Faults, f.Example = e.Anomaly, e.Faults, e.Details
+		f.Anomaly, f.Headline, f.Faults, f.Example = e.Anomaly, e.Headline, e.Faults, e.Details
 	}
 	f.group = f.group.plus(g)
 	f.Name, f.Known = g.Name, g.Known

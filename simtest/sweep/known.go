@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"simulacrum/checker"
@@ -29,6 +30,7 @@ func (s *sweeping) excuseKnown(sum *summary) {
 	exit := sum.ExitWithoutFindings
 	var seen []string
 	for _, t := range sum.Scenarios {
+		t.revealConsequences(s.known(t.Scenario))
 		for signature, g := range t.Groups {
 			seen = append(append(seen, g.Name), g.Consequences...)
 			g.Known = g.Name != "" && s.known(t.Scenario).Has(g.Name)
@@ -51,6 +53,20 @@ func (s *sweeping) excuseKnown(sum *summary) {
 			if !slices.ContainsFunc(seen, run.Known{entry}.Has) && !slices.Contains(sum.KnownNotSeen, entry) {
 				sum.KnownNotSeen = append(sum.KnownNotSeen, entry)
 			}
+		}
+	}
+}
+
+// revealConsequences makes findings of the distinct consequences of known findings, and removes all others.
+func (t *tally) revealConsequences(known run.Known) {
+	for _, signature := range slices.Sorted(maps.Keys(t.Groups)) {
+		g := t.Groups[signature]
+		if g.Follows == "" {
+			continue
+		}
+		if delete(t.Groups, signature); known.Has(g.Follows) && !known.Has(g.Name) {
+			own := signatureOfFinding(&run.Finding{Exit: g.Smallest.Exit, Name: g.Name})
+			t.Groups[own] = t.Groups[own].plus(g)
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/internal/host/soak"
 	"simulacrum/internal/tools/browser"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/internal/verdict/report"
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/cli/output"
@@ -39,7 +40,7 @@ func (twoBugs) Run(q run.Request) (*run.Result, error) {
 	r := &run.Result{Scenario: q.Scenario, Seed: q.Seed, Events: 100, Trace: "1", Probes: 2, Unreached: []string{"rare path"}, Wall: time.Now().UnixNano() % 1e9}
 	r.Design = &run.Design{Doc: markup, Regions: []run.Region{{Name: markup, Zones: []run.Zone{{Name: "a", Nodes: 3}}, Clients: int(q.Seed % 5)}}}
 	r.Faults = []run.FaultCount{{Kind: "crash", Fault: "crash n1", Effects: 1}, {Kind: "pause", Fault: "pause n2", Effects: 1}}
-	r.Exposures = []run.Exposure{{Failure: run.NodeLoss, AtRisk: true, Requests: 10, Answered: int(q.Seed % 11)}}
+	r.Exposures = []run.Exposure{{Failure: run.NodeLoss, AtRisk: true, Impact: figures.Impact{Requests: 10, Answered: int(q.Seed % 11)}}}
 	if q.Seed%2 == 1 {
 		r.Exposures = append(r.Exposures, run.Exposure{Failure: run.RegionLoss, AtRisk: true})
 	}

@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -26,7 +27,10 @@ func (s *sweeping) printFindings(w io.Writer, sum *summary) {
 		}
 		fmt.Fprintf(w, "\n%s, seed %d: %s\n", f.Smallest.Scenario, f.Smallest.Seed, outcome)
 		if f.group.Name != "" {
-			fmt.Fprintf(w, "  finding: %s\n", f.group.Name)
+			fmt.Fprintf(w, "  finding: %s\n", cmp.Or(f.Headline, f.Name))
+		}
+		if f.Headline != "" && f.Headline != f.Name {
+			fmt.Fprintf(w, "  its name for -known: %s\n", run.Quote(f.Name))
 		}
 		fmt.Fprintf(w, "  in %d of %s%s\n", f.Failed, checker.Plural(f.Runs, "run"), f.seeds())
 		if split := f.Split(); split != "" {
@@ -50,12 +54,17 @@ func (s *sweeping) printExample(w io.Writer, f *finding, example *run.Result, ex
 	if _, all := reasons(example); f.group.Name == "" && all != "" {
 		fmt.Fprintln(w, output.Indent(all))
 	} else if check, message, _ := strings.Cut(f.Reason, ": "); f.group.Name != "" {
-		fmt.Fprintf(w, "  %s: %s: %s\n", check, run.WordViolation, message)
+		if !strings.HasSuffix(f.Headline, message) {
+			fmt.Fprintf(w, "  %s: %s: %s\n", check, run.WordViolation, message)
+		}
 	} else {
 		fmt.Fprintln(w, output.Indent(f.Reason))
 	}
 	names := f.group.Consequences
 	for _, name := range names[:min(len(names), maxExplainedNames)] {
+		if s.known(f.Smallest.Scenario).Has(name) {
+			name += " (known)"
+		}
 		fmt.Fprintf(w, "  it can explain: %s\n", name)
 	}
 	if more := len(names) - maxExplainedNames; more > 0 {

@@ -32,6 +32,10 @@ type failureGroup struct {
 	// lists. Their examples have no details. The final output has no parts.
 	Parts map[string]failureGroup `json:"parts,omitempty"`
 
+	// Follows is the name of the finding whose distinct consequence this is, or "". The final output has such a
+	// group only if that finding is known.
+	Follows string `json:"follows,omitempty"`
+
 	// The following fields are set only in the final output.
 
 	// Known is set if the user has named the finding.
@@ -104,6 +108,8 @@ type example struct {
 	Reason string `json:"reason"`
 	// Anomaly is the title of the finding, or "".
 	Anomaly string `json:"anomaly,omitempty"`
+	// Headline is that of the finding, or "".
+	Headline string `json:"headline,omitempty"`
 	// Earlier counts the run's findings before this one.
 	Earlier int `json:"earlier_findings,omitempty"`
 
@@ -143,6 +149,11 @@ func groupsOf(r *run.Result) map[string]failureGroup {
 		part.Smallest.Details = nil
 		g.Parts = map[string]failureGroup{strings.Join(lastingKinds(g.CommonFaults), " "): part}
 		groups[signatureOfFinding(f)] = g
+		for _, c := range f.Distinct() {
+			later := groupOf(r, c)
+			later.Name, later.Follows, later.Smallest.Earlier, later.Smallest.Details = c.Name, f.Name, i+1, nil
+			groups[signatureOfFinding(c)+"; behind "+f.Name] = later
+		}
 	}
 	return groups
 }
@@ -153,7 +164,7 @@ func groupOf(r *run.Result, f *run.Finding) failureGroup {
 	check, text := cause(r)
 	if f != nil {
 		check, text = f.Check, f.Message
-		e.Exit, e.Anomaly = f.Exit, f.Title
+		e.Exit, e.Anomaly, e.Headline = f.Exit, f.Title, f.Headline()
 	}
 	text, _, _ = strings.Cut(text, "\n")
 	e.Reason = check + ": " + text

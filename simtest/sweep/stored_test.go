@@ -13,6 +13,7 @@ import (
 	"simulacrum/internal/host/process"
 	"simulacrum/internal/host/soak"
 	"simulacrum/internal/host/source"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/simtest/run"
 )
 
@@ -39,7 +40,7 @@ func storedRun(scenario string, seed uint64) *run.Result {
 		r.Verdicts = append(r.Verdicts, run.Verdict{Check: check, Verdict: run.WordOK})
 	}
 	for _, failure := range []run.Failure{run.NodeLoss, run.ZoneLoss, run.RegionLoss, run.Partition, run.ClockFault, run.DiskFault, run.LinkFault, run.Pause} {
-		r.Exposures = append(r.Exposures, run.Exposure{Failure: failure, Requests: 100, Answered: int(seed % 100), Outage: int64(seed) * 1e8})
+		r.Exposures = append(r.Exposures, run.Exposure{Failure: failure, Impact: figures.Impact{Requests: 100, Answered: int(seed % 100), LongestOutage: int64(seed) * 1e8}})
 	}
 	for i := range 25 {
 		r.Faults = append(r.Faults, run.FaultCount{Kind: fmt.Sprintf("kind-of-fault-%d", i), Fault: "crash", Effects: int64(i)})

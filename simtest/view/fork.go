@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -42,6 +43,8 @@ type future struct {
 	Reason  string `json:"reason"`
 	Trace   string `json:"trace"`
 	Command string `json:"command"`
+	// File is the name of a fork's scenario in the folder of forks.
+	File string `json:"file,omitempty"`
 	// Diverges is the time of the first event that differs from the parent, or nil if none does.
 	Diverges *sim.Time `json:"diverges"`
 	// Fails is the time of the first violation, or nil if none has a known time.
@@ -128,7 +131,7 @@ func describeFaults(plan *nemesis.Plan, indexes []int) string {
 }
 
 // fork stores the scenario of a fork, executes it from that file, and adds it to the futures.
-func (s *server) fork(ctx context.Context, parent *session, q forkQuery) (future, error) {
+func (s *server) fork(_ context.Context, parent *session, q forkQuery) (future, error) {
 	if len(s.allFutures()) > maxFutures {
 		return future{}, badRequest("there are %d forks already: start the viewer again", maxFutures)
 	}
@@ -144,18 +147,39 @@ func (s *server) fork(ctx context.Context, parent *session, q forkQuery) (future
 	if err != nil {
 		return future{}, err
 	}
+	s.pending.Add(1)
+	defer s.pending.Add(-1)
 	s.processors <- struct{}{}
 	defer func() { <-s.processors }()
-	f, err := parent.rec.executeFork(ctx, request, setup)
+	f, err := parent.rec.executeFork(request, setup) // it goes on if the page is loaded again
 	if err != nil {
 		return f, err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f.ID, f.Parent, f.Change = len(s.futures), parent.id, strings.Join(changes, ", and ")
+	f.ID, f.Parent, f.Change, f.File = len(s.futures), parent.id, strings.Join(changes, ", and "), filepath.Base(request.Scenario)
 	s.futures = append(s.futures, f)
 	fmt.Fprintf(s.Console.Out, "\nfork %d, %s: %s\n  trace %s\n  %s\n", f.ID, f.Change, s.Console.Paint(f.Exit, f.Outcome), f.Trace, f.Command)
-	return f, nil
+	list, _ := json.Marshal(s.futures) // it has only numbers and strings
+	return f, os.WriteFile(filepath.Join(s.forkFolder, forksFile), list, 0o666)
+}
+
+// forksFile lists the futures, in the folder of forks.
+const forksFile = "forks.json"
+
+// loadForks adds the forks of an earlier viewer. It omits them if the stored run now has another trace, since
+// their verdicts would be those of other code.
+func (s *server) loadForks() {
+	var stored []future
+	text, _ := os.ReadFile(filepath.Join(s.forkFolder, forksFile)) // there is none at first
+	if json.Unmarshal(text, &stored) != nil || len(stored) == 0 || stored[0].Trace != s.futures[0].Trace {
+		return
+	}
+	for _, f := range stored[1:min(len(stored), maxFutures)] {
+		f.ID, f.request = len(s.futures), s.futures[0].request
+		f.request.Scenario = filepath.Join(s.forkFolder, filepath.Base(f.File))
+		s.futures = append(s.futures, f)
+	}
 }
 
 // store writes a scenario into the folder of forks. The file is named after its content, so that
@@ -172,7 +196,7 @@ func (s *server) store(scenario *spec.Scenario) (file string, err error) {
 }
 
 // executeFork executes and judges a run, and finds where it diverges from the recording.
-func (rec *recording) executeFork(ctx context.Context, q run.Request, setup *harness.Setup) (future, error) {
+func (rec *recording) executeFork(q run.Request, setup *harness.Setup) (future, error) {
 	r, err := harness.Start(setup, optionsOf(q))
 	if err != nil {
 		return future{}, err
@@ -186,12 +210,10 @@ func (rec *recording) executeFork(ctx context.Context, q run.Request, setup *har
 				diverges = new(min(r.Sim.Now(), rec.timeOf(r.Sim.Events())))
 			}
 		}
-		return ctx.Err() != nil
+		return false
 	}
 	r.Work()
-	if r.Finish(); ctx.Err() != nil {
-		return future{}, ctx.Err()
-	}
+	r.Finish()
 	f := newFuture(q, harness.Conclude(q, r.Judge(), 0), func(event uint64) sim.Time { return times[min(int(event), len(times)-1)] })
 	f.Diverges = diverges
 	return f, nil

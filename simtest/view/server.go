@@ -11,7 +11,9 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
+	"simulacrum/internal/verdict/report"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/internal/webui"
 	"simulacrum/simtest/run"
@@ -48,6 +50,7 @@ type server struct {
 	// warning is set if the replay differs from the stored run.
 	warning    string
 	processors chan struct{} // limits the forks that execute at once
+	pending    atomic.Int64  // counts the forks that have no verdict yet
 
 	mu      sync.Mutex
 	futures []future // by ID
@@ -67,6 +70,7 @@ func newServer(c Command, q run.Request, forkFolder string) (*server, error) {
 		return nil, err
 	}
 	s.futures[0] = newFuture(q, stored.rec.result, stored.rec.timeOf)
+	s.loadForks()
 	return s, nil
 }
 
@@ -114,6 +118,12 @@ func (s *server) session(id int) (*session, error) {
 	return open, nil
 }
 
+// storyQuery has the arguments of harness.Outcome.Story.
+type storyQuery struct {
+	Of     string `json:"of"`
+	Before uint64 `json:"before"`
+}
+
 // routes returns the page and its private interface.
 func (s *server) routes() http.Handler {
 	mux := http.NewServeMux()
@@ -131,7 +141,15 @@ func (s *server) routes() http.Handler {
 	route(s, mux, "sql", func(ctx context.Context, open *session, q sqlQuery) (sqlResult, error) {
 		return open.executeSQL(ctx, q)
 	})
+	route(s, mux, "story", func(_ context.Context, open *session, q storyQuery) (*report.Timeline, error) {
+		story, err := open.rec.outcome.Story(q.Of, q.Before)
+		if err != nil {
+			return nil, err
+		}
+		return story.Short(), nil
+	})
 	route(s, mux, "futures", func(context.Context, *session, struct{}) ([]future, error) { return s.allFutures(), nil })
+	route(s, mux, "pending", func(context.Context, *session, struct{}) (int64, error) { return s.pending.Load(), nil })
 	route(s, mux, "fork", s.fork)
 	return mux
 }

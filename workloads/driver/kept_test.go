@@ -19,9 +19,9 @@ func TestKeptReadsBackTheKeysThatAreWrittenOnce(t *testing.T) {
 		want     string
 	}{
 		{committed, row(7), "ok [] [{2 90}]"},
-		{committed, nil, "violation [{lost-write 90}]"},
-		{[]checker.Version{}, nil, "violation [{lost-write 90}]"},
-		{committed, row(8), "violation [{garbage-read 90}]"},
+		{committed, nil, "violation [{lost-write 90 }]"},
+		{[]checker.Version{}, nil, "violation [{lost-write 90 }]"},
+		{committed, row(8), "violation [{garbage-read 90 }]"},
 	} {
 		w := &Transactional{found: []whole{{began: 90, at: history.Timestamp{Wall: 100}, rows: c.rows}}}
 		v := w.kept(h, Context{Versions: c.versions})

@@ -317,6 +317,9 @@ func (c *client) playCall(a *attempt, x *playedTxn, next call, statements []seri
 		a.implicit(statements...)
 	case next.Control == "":
 		a.run(statements[0], next.Savepoint)
+	case next.Control == "COMMIT" && x.isChange && !x.Committed && !x.Wrong && slices.Contains(x.Codes, "40001"):
+		// The conflict need not recur, and the later transactions rely on the schema without this change.
+		a.control("ROLLBACK")
 	case next.Control == "COMMIT":
 		a.commit()
 	case x.AsOf == 0:

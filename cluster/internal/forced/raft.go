@@ -32,6 +32,8 @@ type missedChange struct {
 	until int    // the tick at which the replica stops waiting for a snapshot
 	// request asks the leader for a snapshot. It is sent again until one contains the entry.
 	request *replica.Message
+	// hasResigned is set once the replica, as the leader, has begun to hand over.
+	hasResigned bool
 }
 
 // snapshotRequestsPerTick keeps the time without a quorum short if a second replica fails.
@@ -66,8 +68,11 @@ func (x *raftInterceptor) Receive(m *replica.Message) (deliver bool) {
 			return true
 		}
 		// The proposer misses its own change only if another leader commits it.
-		// It cannot hand over before its reads are in the past, so the time for the snapshot starts again.
-		x.missed.until = x.replica.Ticks() + x.replica.Config().Tunables.ElectionTicks/2
+		// It cannot hand over before its reads are in the past, so the time for the snapshot starts again,
+		// but only once: a leader that cannot hand over would drop acknowledgements for ever.
+		if !x.missed.hasResigned {
+			x.missed.hasResigned, x.missed.until = true, x.replica.Ticks()+x.replica.Config().Tunables.ElectionTicks/2
+		}
 		x.replica.Resign(m.From)
 		return false
 	}

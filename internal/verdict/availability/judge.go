@@ -25,8 +25,6 @@ type Failover struct {
 	*nemesis.Disruption
 	// Bound is how long requests may wait after its start.
 	Bound time.Duration
-	// Longest is the longest wait of any client that overlaps that time.
-	Longest checker.Wait
 	// Judged reports whether the fault outlasted its bound, and requests then had to be served.
 	Judged bool
 }
@@ -165,7 +163,7 @@ func (m *Model) causeOf(o Outage) *nemesis.Disruption {
 	return nil
 }
 
-// addFailovers adds the longest wait at the start of each fault, and whether service was due after its bound.
+// addFailovers adds each fault, and whether service was due after its bound.
 func (r *Report) addFailovers(h *history.History) {
 	m := r.model
 	for i := range m.Faults {
@@ -185,11 +183,6 @@ func (r *Report) addFailovers(h *history.History) {
 			f := &r.Failovers[i]
 			if time.Duration(waits[len(waits)-1].To) < f.From {
 				break
-			}
-			for _, w := range waits {
-				if w.Length() > f.Longest.Length() && periodOf(w.Window).overlaps(Period{f.From, f.From + f.Bound}) {
-					f.Longest = w
-				}
 			}
 			tested := Period{f.From + f.Bound, f.To}
 			if f.From == f.To { // it is momentary

@@ -31,6 +31,8 @@ type Unit struct {
 	Name string
 	// Bound is how long its outages may last.
 	Bound time.Duration
+	// subject describes its outages without names, for the title of a finding.
+	subject string
 	// isShare marks a unit that may have to wait while others are served.
 	isShare bool
 }
@@ -59,10 +61,13 @@ type request struct {
 // may wait for others, so only all requests together have that bound, and each part of them must not starve.
 func (m *Model) units(h *history.History) (all []*Unit) {
 	requests, busy := m.requests(h)
+	// Requests that any gateway may serve form other units than the rest, so each part has its own rate.
 	var whole kind
+	byPooling := map[bool]*kind{false: {}, true: {}}
 	for _, q := range requests {
 		if whole.long = max(whole.long, min(q.kind.long, m.Bound())); checker.Answered(q.Op) {
 			whole.successes++
+			byPooling[q.Route.Gateway == AnyGateway].successes++
 		}
 	}
 	hasLocks, starvation := m.LostGateway > 0, max(m.Bound(), m.Starvation)
@@ -72,16 +77,17 @@ func (m *Model) units(h *history.History) (all []*Unit) {
 		ofClient += 2 * min(m.ClientTimeout, starvation)
 		ofGateway = ofClient
 	}
+	const ofAll = "clients wait beyond the bound"
 	type identity struct {
 		name string
 		Route
 	}
 	byIdentity := map[identity]*Unit{}
 	// rateOf is nil for a unit whose outages end with any success.
-	add := func(name string, r Route, bound time.Duration, rateOf *kind, w checker.Wait) {
+	add := func(subject, name string, r Route, bound time.Duration, rateOf *kind, w checker.Wait) {
 		u := byIdentity[identity{name, r}]
 		if u == nil {
-			u = &Unit{Route: r, Name: name, Bound: bound, isShare: bound >= starvation && (hasLocks || rateOf == nil)}
+			u = &Unit{Route: r, Name: name, subject: subject, Bound: bound, isShare: bound >= starvation && (hasLocks || rateOf == nil)}
 			if rateOf != nil {
 				u.Interval = busy / max(rateOf.successes, 1)
 			}
@@ -104,21 +110,23 @@ func (m *Model) units(h *history.History) (all []*Unit) {
 			if w.Length() == 0 && w.Ending != checker.Served {
 				continue
 			}
-			add(byClient, shared, ofClient, nil, *w)
+			add("one client starves", byClient, shared, ofClient, nil, *w)
 			if m.OnlyStarvation {
 				continue
 			}
-			add(q.name+through, q.Route, ofGateway, q.kind, *w)
+			add(ofAll, q.name+through, q.Route, ofGateway, q.kind, *w)
 			if hasLocks {
-				add(q.name, shared, starvation, q.kind, *w)
+				add("one kind of request starves", q.name, shared, starvation, q.kind, *w)
 			} else { // each kind alone has only a part of the waits
-				add("requests"+through, Route{Gateway: q.Route.Gateway}, ofGateway, &whole, *w)
+				add(ofAll, "requests"+through, Route{Gateway: q.Route.Gateway}, ofGateway, byPooling[q.Route.Gateway == AnyGateway], *w)
 			}
 			if hasLocks && q.Kind != history.SchemaChange { // which also waits for leases on descriptors, at each step
-				add("requests", shared, m.Bound()+2*whole.long, &whole, *w) // each may wait for another, and then repeat its work
+				add(ofAll, "requests", shared, m.Bound()+2*whole.long, &whole, *w) // each may wait for another, and then repeat its work
 			}
 		}
-		checker.WaitsForKeys(q.Op, q.waits, func(key string, w checker.Wait) { add("requests for key "+key, shared, starvation, nil, w) })
+		checker.WaitsForKeys(q.Op, q.waits, func(key string, w checker.Wait) {
+			add("one key starves", "requests for key "+key, shared, starvation, nil, w)
+		})
 	}
 	return all
 }

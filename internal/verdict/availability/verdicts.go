@@ -21,6 +21,9 @@ const (
 	Liveness = "liveness"
 )
 
+// kinds has the anomaly that each check reports.
+var kinds = map[string]checker.AnomalyKind{Recovery: "slow-failover", Unserved: "needless-outage", Liveness: "no-recovery"}
+
 // SpaceName names the space that counts the judged faults by kind.
 const SpaceName = "judged faults"
 
@@ -51,6 +54,7 @@ func (o Outage) String() string {
 // Fail makes a verdict fail with the outage.
 func (o Outage) Fail(v *checker.Verdict, summary string) {
 	v.Valid, v.Unjudged, v.Summary, v.Since, v.Until = checker.Violation, false, summary, o.From, o.To
+	v.Anomalies = []checker.Anomaly{{Kind: kinds[v.Check], At: o.From, Subject: o.Unit.subject}}
 	v.WrongOps = []int{o.Unit.Longest(o.Window).Op.ID}
 }
 

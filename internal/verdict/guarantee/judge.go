@@ -1,6 +1,7 @@
 package guarantee
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -220,6 +221,15 @@ func (a *Account) Phrase(state State) string {
 		all[i] = InSentence(name)
 	}
 	return strings.Join(all, "; ")
+}
+
+// Untested returns a line for each guarantee that the run has not tested, in the words of its meaning.
+func (a *Account) Untested() (lines []string) {
+	for _, name := range a.With(Untested) {
+		meaning, _, _ := strings.Cut(cmp.Or(Named(name).Meaning, name), ". ")
+		lines = append(lines, "whether "+InSentence(strings.TrimSuffix(meaning, ".")))
+	}
+	return lines
 }
 
 // Headline describes what held, such as "serializable; no acknowledged write was lost". It returns

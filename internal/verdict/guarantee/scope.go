@@ -46,6 +46,11 @@ func (a Anomaly) Scope() Scope {
 	return Feature
 }
 
+// IsUnspecific reports whether a kind says only that a history is impossible, and not why.
+func IsUnspecific(kind checker.AnomalyKind) bool {
+	return kind == checker.NotLinearizable || kind == checker.WrongTimestamps || kind == "forbidden-history"
+}
+
 // IsOfHistory reports whether the anomaly is an impossible order of operations. Its kind then describes
 // it fully, and the check's message only counts its occurrences.
 func (a Anomaly) IsOfHistory() bool {

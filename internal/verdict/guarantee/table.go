@@ -199,7 +199,7 @@ var table = []Guarantee{
 	{Name: noExits, Held: "no unexpected exit", Minor: true, checks: []string{"panics", "deaths", "exit"},
 		Meaning: "No process panics, or exits without a fault that explains it."},
 	{Name: failover, Held: "bounded failover", Minor: true, Needs: NeedsFailover, checks: []string{"unserved", "recovery"},
-		Meaning: "While a majority of its replicas is reachable, no key is unavailable for longer than the bound of the fault."},
+		Meaning: "Service returns in time after a fault that leaves a majority."},
 	{Name: recovery, Held: "progress after healing", Minor: true, Needs: NeedsFault, checks: []string{"liveness"},
 		Meaning: "Once all faults have healed, the system serves requests again within the bound of recovery."},
 	{Name: convergence, Held: "replicas converge", Minor: true, Needs: NeedsReplicas, checks: []string{"convergence", "catch-up"},

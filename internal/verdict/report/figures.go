@@ -1,65 +1,77 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
-	"maps"
-	"slices"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/verdict/figures"
 )
 
 // figure is a headline number above the charts.
 type figure struct{ Name, Value, Note string }
 
-// figures returns the measurements of the given checks, then the throughput, latency and
-// availability of the workload's requests.
-func (r *Report) figures(measured []checkRow) []figure {
-	var list []figure
+// figures returns the figures of the report's history, which may be empty.
+func (r *Report) figures() *figures.Figures {
+	if r.Figures == nil {
+		r.Figures = figures.Run{History: cmp.Or(r.History, &history.History{}), FirstFault: history.Never}.Figures()
+	}
+	return r.Figures
+}
+
+// headlines returns the measurements of the given checks, and then the main figures.
+func (r *Report) headlines(measured []checkRow) (list []figure) {
 	for _, c := range measured {
 		list = append(list, figure{c.Headline.Name, c.Headline.Value, c.Summary})
 	}
-	if r.History == nil {
+	f := r.figures()
+	if f.All.Latency == nil {
 		return list
 	}
-	var latencies []int64
-	uptime := r.uptime(nil)
-	first, last := int64(history.Never), int64(0)
-	for i := range r.History.Ops {
-		if op := &r.History.Ops[i]; op.Outcome == history.OK && op.Return != history.Never && op.Purpose == history.ForWorkload && op.Call >= uptime.Start {
-			latencies = append(latencies, op.Latency())
-			first, last = min(first, op.Call), max(last, op.Return)
-		}
+	worst, whose := f.Worst(), "for all clients"
+	if worst.Region != "" {
+		whose = "in the worst region, " + worst.Region
 	}
-	if last <= first {
-		return list
-	}
-	slices.Sort(latencies)
-	elapsed := float64(last-first) / 1e9
 	list = append(list,
-		figure{"Throughput", fmt.Sprintf("%.1f /s", float64(len(latencies))/elapsed), "acknowledged operations, over " + moment(last-first)},
-		figure{"Median latency", millis(quantile(latencies, 0.5)), "of acknowledged operations"},
-		figure{"p99 latency", millis(quantile(latencies, 0.99)), "max " + millis(quantile(latencies, 1))},
-		r.availabilityFigure(uptime),
+		figure{"Median latency", millis(f.All.Latency.P50), "p99 " + millis(f.All.Latency.P99)},
+		figure{"Longest wait", figures.Seconds(f.All.LongestWait.Length()), fmt.Sprintf("op %d, from %s", f.All.LongestOp, moment(f.All.LongestWait.From))},
+		figure{"Availability", fmt.Sprintf("%.2f %%", worst.Available), whose + ", with " + checker.Plural(len(worst.Outages), "outage")},
 	)
 	if r.Recorded == "" {
-		list = append(list, figure{"Start-up", moment(checker.FirstAnswer(r.History, nil)), "until the first answer"})
+		list = append(list, figure{"Start-up", moment(f.FirstAnswer), "until the first answer"})
 	}
 	return list
 }
 
-// availabilityFigure returns the availability of the worst region, or that of all clients if they
-// are in one region.
-func (r *Report) availabilityFigure(all checker.Uptime) figure {
-	worst, whose := all, "of all clients"
-	if regions := slices.Compact(slices.Sorted(maps.Values(r.ClientRegions))); len(regions) > 1 {
-		isFirst := true
-		for _, region := range regions {
-			u := r.uptime(func(client string) bool { return r.ClientRegions[client] == region })
-			if u.Span > 0 && (isFirst || u.Percent() < worst.Percent()) {
-				worst, whose, isFirst = u, "in the worst region", false
-			}
+// availabilityRow is what one group of clients got.
+type availabilityRow struct {
+	figures.Group
+	Outage, Wait string
+}
+
+// availability returns the rows of the availability table: all clients, then each region.
+func (r *Report) availability() (rows []availabilityRow) {
+	for _, g := range r.figures().Groups() {
+		row := availabilityRow{Group: g, Outage: "none", Wait: figures.Seconds(g.LongestWait.Length())}
+		if o := (&figures.Figures{All: g}).LongestOutage(figures.Always); o.Length() > 0 {
+			row.Outage = figures.Outage{Window: o.Window}.String()
+		}
+		if g.Clients > 0 {
+			rows = append(rows, row)
 		}
 	}
-	return figure{"Availability", fmt.Sprintf("%.2f %%", worst.Percent()), "by time, " + whose + ", " + checker.Plural(len(worst.Outages), "outage")}
+	return rows
+}
+
+// longestWait returns the longest wait that overlaps a fault, or "" if no request does.
+func (r *Report) longestWait(spells ...Spell) string {
+	var periods []checker.Window
+	for _, s := range spells {
+		periods = append(periods, checker.Window{From: s.Start, To: s.End})
+	}
+	if x := r.figures().During(periods...); x.Requests > 0 {
+		return figures.Seconds(x.LongestWait)
+	}
+	return ""
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/verdict/figures"
 )
 
 //go:embed assets/latency.html
@@ -71,8 +72,9 @@ func (r *Report) LatencyChart() *LatencyChart {
 		}
 	}
 	for part := range took {
-		slices.Sort(took[part])
-		c.Median[part], c.Slowest[part] = quantile(took[part], 0.5), quantile(took[part], 1)
+		if slices.Sort(took[part]); len(took[part]) > 0 {
+			c.Median[part], c.Slowest[part] = figures.Percentile(took[part], 50), figures.Percentile(took[part], 100)
+		}
 	}
 	c.addFaults(r.Faults)
 	return c

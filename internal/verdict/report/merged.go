@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -62,3 +63,36 @@ func (t *Timeline) String() string {
 	}
 	return b.String()
 }
+
+// TxnStep is something that a transaction has done or suffered inside the system, or a change of a lease.
+type TxnStep struct {
+	Kind StepKind
+	// Txn names the transaction, and Key is the one that it acts on. Either may be "".
+	Txn, Key string
+	// Epoch counts the restarts of the transaction.
+	Epoch int
+	// Series numbers a transaction together with its retries, in StepBegin and StepAttempt.
+	Series int
+	Node   string
+	Range  int64
+	// Text is a sentence without its subject, such as "reads k".
+	Text string
+	// Code is the function that has done it.
+	Code reflect.Value
+}
+
+// StepKind classifies steps.
+type StepKind uint8
+
+// The kinds of steps.
+const (
+	StepRead  StepKind = iota
+	StepWrite          // which also takes a lock
+	StepLock           // the loss or the release of one
+	StepOfTxn          // a move of its timestamp, or its end
+	StepLease
+	// StepBegin occurs in the work of the client that begins a series, and StepAttempt names a Txn of that
+	// series. Neither has a text.
+	StepBegin
+	StepAttempt
+)

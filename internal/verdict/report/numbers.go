@@ -1,11 +1,15 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"sort"
+	"strings"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/verdict/figures"
 )
 
 const (
@@ -35,7 +39,12 @@ type band struct {
 	Family string `json:"family"`
 	From   num    `json:"from"`
 	To     num    `json:"to"`
+	// Label has the fault and the longest wait in it. Charts with many bands have none.
+	Label []string `json:"label,omitempty"`
 }
+
+// maxLabels is the most bands whose labels fit into a chart.
+const maxLabels = 6
 
 // num prints with at most six digits after the point: the page stays small and
 // the same on every machine. NaN is null.
@@ -75,8 +84,18 @@ func (r *Report) series() series {
 			if end == history.Never {
 				end = span
 			}
-			s.Bands = append(s.Bands, band{familyOf(f.Family), seconds(x.Start), seconds(end)})
+			b := band{Family: familyOf(f.Family), From: seconds(x.Start), To: seconds(end)}
+			if len(s.Bands) < maxLabels {
+				b.Label = []string{f.shortName()}
+				if wait := r.longestWait(x); wait != "" {
+					b.Label = append(b.Label, "longest wait "+wait)
+				}
+			}
+			s.Bands = append(s.Bands, b)
 		}
+	}
+	for i := 0; len(s.Bands) > maxLabels && i < maxLabels; i++ {
+		s.Bands[i].Label = nil
 	}
 	s.Marks, s.Diagram = r.marks(), r.diagram()
 	var points []point
@@ -105,6 +124,13 @@ func (r *Report) series() series {
 		}
 	}
 	return s
+}
+
+// shortName returns the fault's line without its times, such as "crash n1".
+func (f Fault) shortName() string {
+	_, rest, _ := strings.Cut(f.Line, cmp.Or(f.Kind, faultKind(f.Line)))
+	rest, _, _ = strings.Cut(rest, " for ")
+	return cmp.Or(f.Kind, faultKind(f.Line)) + rest
 }
 
 func column(o history.Outcome) int {
@@ -186,23 +212,14 @@ func (s *series) quantiles(points []point, span int64) {
 	for b := range by {
 		s.Quant[0] = append(s.Quant[0], num((float64(b)+0.5)*width))
 		sort.Slice(by[b], func(i, j int) bool { return by[b][i] < by[b][j] })
-		for i, q := range []float64{0.5, 0.95, 0.99} {
+		for i, q := range []int{50, 95, 99} {
 			v := nothing()
 			if len(by[b]) > 0 {
-				v = num(math.Max(float64(quantile(by[b], q))/1e6, 0.001))
+				v = num(math.Max(float64(figures.Percentile(by[b], q))/1e6, 0.001))
 			}
 			s.Quant[i+1] = append(s.Quant[i+1], v)
 		}
 	}
-}
-
-// quantile is the smallest value that at least the share q does not exceed.
-func quantile(sorted []int64, q float64) int64 {
-	if len(sorted) == 0 {
-		return 0
-	}
-	i := int(math.Ceil(q*float64(len(sorted)))) - 1
-	return sorted[max(0, min(i, len(sorted)-1))]
 }
 
 // kindRow is one line of the table of operations.
@@ -218,92 +235,34 @@ type errorRow struct {
 	N            int
 }
 
-// operations counts operations by what they do and how they ended. What was undone on
-// the way is part of one.
+// operations returns the rows of the tables of operations and of errors.
 func (r *Report) operations() (rows []kindRow, errs []errorRow) {
-	if r.History == nil {
-		return nil, nil
-	}
-	type acc struct {
-		n    [4]int
-		took []int64
-	}
-	byKind := map[string]*acc{}
-	var kinds []string
-	errAt := map[[2]string]int{}
-	for i := range r.History.Ops {
-		op := &r.History.Ops[i]
-		if op.Err == history.Undone {
-			continue
-		}
-		name := kindName(op)
-		a := byKind[name]
-		if a == nil {
-			a = &acc{}
-			byKind[name] = a
-			kinds = append(kinds, name)
-		}
-		a.n[column(op.Outcome)]++
-		if op.Outcome == history.OK {
-			a.took = append(a.took, op.Latency())
-		}
-		if op.Err != "" {
-			k := [2]string{op.Outcome.String(), op.Err}
-			j, ok := errAt[k]
-			if !ok {
-				j = len(errs)
-				errAt[k] = j
-				errs = append(errs, errorRow{Outcome: k[0], Err: k[1]})
-			}
-			errs[j].N++
-		}
-	}
-	sort.Strings(kinds)
-	for _, name := range kinds {
-		a := byKind[name]
-		sort.Slice(a.took, func(i, j int) bool { return a.took[i] < a.took[j] })
-		row := kindRow{Kind: name, OK: a.n[1], Fail: a.n[2], Info: a.n[3], P50: "–", P95: "–", P99: "–", Max: "–"}
-		if len(a.took) > 0 {
-			row.P50, row.P95 = millis(quantile(a.took, 0.5)), millis(quantile(a.took, 0.95))
-			row.P99, row.Max = millis(quantile(a.took, 0.99)), millis(quantile(a.took, 1))
+	for _, k := range r.figures().Operations {
+		row := kindRow{Kind: cmp.Or(kindNames[k.Kind], k.Kind), OK: int(k.OK), Fail: int(k.Failed), Info: int(k.Info), P50: "–", P95: "–", P99: "–", Max: "–"}
+		if l := k.Latency; l != nil {
+			row.P50, row.P95, row.P99, row.Max = millis(l.P50), millis(l.P95), millis(l.P99), millis(l.Max)
 		}
 		rows = append(rows, row)
 	}
-	sort.SliceStable(errs, func(i, j int) bool {
-		if errs[i].N != errs[j].N {
-			return errs[i].N > errs[j].N
+	if r.History == nil {
+		return rows, nil
+	}
+	index := map[errorRow]int{}
+	for i := range r.History.Ops {
+		if op := &r.History.Ops[i]; op.Err != "" && op.Err != history.Undone {
+			key := errorRow{Outcome: op.Outcome.String(), Err: op.Err}
+			if _, seen := index[key]; !seen {
+				index[key], errs = len(errs), append(errs, key)
+			}
+			errs[index[key]].N++
 		}
-		return errs[i].Err < errs[j].Err
-	})
+	}
+	slices.SortStableFunc(errs, func(a, b errorRow) int { return cmp.Or(b.N-a.N, cmp.Compare(a.Err, b.Err)) })
 	return rows, errs
 }
 
-var kindNames = [...]string{history.Read: "read", history.Write: "write", history.CAS: "compare and set", history.Increment: "increment",
-	history.Add: "add", history.Delete: "delete", history.Scan: "scan", history.Append: "append"}
-
-// kindName names an operation by its actions: "read", or "batch" for several.
-func kindName(op *history.Op) string {
-	if op.Kind != "" {
-		return op.Kind
-	}
-	if op.Text != "" {
-		return "transaction"
-	}
-	if len(op.Actions) == 0 {
-		return "nothing"
-	}
-	if len(op.Actions) > 1 {
-		return "batch"
-	}
-	name := op.Actions[0].F.String()
-	if f := int(op.Actions[0].F); f < len(kindNames) {
-		name = kindNames[f]
-	}
-	if op.Stale {
-		return name + ", historical"
-	}
-	return name
-}
+// kindNames spell out the names of actions.
+var kindNames = map[string]string{"r": "read", "w": "write", "cas": "compare and set", "inc": "increment", "del": "delete"}
 
 func millis(ns int64) string {
 	ms := float64(ns) / 1e6

@@ -2,6 +2,7 @@ package report
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	_ "embed" // the page, its style and its script are files beside this one
 	"encoding/base64"
@@ -99,7 +100,7 @@ type detail struct {
 
 type faultRow struct {
 	Fault
-	Class, From, To, Lasted, On string
+	Class, From, To, Lasted, On, Wait string
 }
 
 type region struct {
@@ -128,7 +129,7 @@ func (r *Report) HTML(w io.Writer) error {
 		return err
 	}
 	p.groupChecks()
-	p.Figures = r.figures(p.Measured)
+	p.Figures = r.headlines(p.Measured)
 	p.facts(r)
 	if r.Explanation != nil {
 		p.Curve = r.Explanation.Curve.plot()
@@ -402,7 +403,7 @@ func thousands(n int) string {
 func (p *page) faults(r *Report) {
 	used := map[string]bool{}
 	for _, f := range r.Faults {
-		row := faultRow{Fault: f, Class: familyOf(f.Family), From: "never", To: "–", Lasted: "–", On: "–"}
+		row := faultRow{Fault: f, Class: familyOf(f.Family), From: "never", To: "–", Lasted: "–", On: "–", Wait: cmp.Or(r.longestWait(f.Spells...), "–")}
 		if n := len(f.Spells); n > 0 {
 			row.From, row.To, row.On = moment(f.Spells[0].Start), moment(f.Spells[n-1].End), f.on()
 			if f.Spells[n-1].End == history.Never {

@@ -5,21 +5,29 @@ import (
 	"fmt"
 	"slices"
 
-	"simulacrum/checker"
 	"simulacrum/checker/history"
 )
 
 // Places is where copies and leases of ranges were, and what moved them. Nodes are those
 // of the report's topology, by name; times are virtual ns.
 type Places struct {
-	Moments    []Moment            `json:"moments"`
-	Outages    []Outage            `json:"unavailable"`
-	Moves      []Move              `json:"movements"`
-	MoreMoves  int                 `json:"movements_not_listed,omitempty"`
-	Tree       []Leaf              `json:"ranges_at_the_end"`
-	Earlier    []Tree              `json:"ranges_earlier,omitempty"` // at some moments of the run
-	Recoveries []checker.Recovered `json:"recoveries"`
-	Regions    []Service           `json:"availability_by_region"`
+	Moments    []Moment   `json:"moments"`
+	Outages    []Outage   `json:"unavailable"`
+	Moves      []Move     `json:"movements"`
+	MoreMoves  int        `json:"movements_not_listed,omitempty"`
+	Tree       []Leaf     `json:"ranges_at_the_end"`
+	Earlier    []Tree     `json:"ranges_earlier,omitempty"` // at some moments of the run
+	Recoveries []Recovery `json:"recoveries"`
+}
+
+// Recovery is the loss of some nodes, and when their replicas were back.
+type Recovery struct {
+	// Name is the fault, such as "power-loss region:us-east", and What its extent, such as "region".
+	Name, What string
+	At         int64
+	// Restored is when all replicas that were lost had returned or been replaced. It is history.Never if
+	// that was not before the end, and 0 if none was lost.
+	Restored int64
 }
 
 // Moment is what there was at one look.
@@ -74,60 +82,6 @@ type Leaf struct {
 type Tree struct {
 	At     int64  `json:"at"`
 	Ranges []Leaf `json:"ranges"`
-}
-
-// Service is how the clients of a region were served.
-type Service struct {
-	Region   string `json:"region"`
-	Clients  int    `json:"clients"`
-	Answered int    `json:"answered"`
-	Failed   int    `json:"failed"`
-	Unknown  int    `json:"unknown"`
-	// Silence is the longest time in which some of them asked and none had an answer, and From
-	// when it began, in virtual ns.
-	Silence int64 `json:"longest_silence"`
-	From    int64 `json:"silence_from"`
-}
-
-// Share is what part of what was asked was answered.
-func (s Service) Share() string {
-	all := s.Answered + s.Failed + s.Unknown
-	if all == 0 {
-		return "no requests"
-	}
-	return fmt.Sprintf("%.2f %%", float64(s.Answered)/float64(all)*100)
-}
-
-// ByRegion sums up how the clients of each region were served, in the order of regions.
-// clients tells where each client stands.
-func ByRegion(h *history.History, regions []string, clients map[string]string) []Service {
-	all := make([]Service, len(regions))
-	at := map[string]int{}
-	for i, r := range regions {
-		all[i].Region, at[r] = r, i
-		all[i].Silence, all[i].From = checker.Silence(h, func(client string) bool { return clients[client] == r })
-	}
-	for _, r := range clients {
-		if i, ok := at[r]; ok {
-			all[i].Clients++
-		}
-	}
-	for j := range h.Ops {
-		op := &h.Ops[j]
-		i, ok := at[clients[op.Client]]
-		if !ok || op.Err == history.Undone || op.Purpose != history.ForWorkload {
-			continue
-		}
-		switch {
-		case checker.Answered(op):
-			all[i].Answered++
-		case op.Outcome == history.Fail:
-			all[i].Failed++
-		default:
-			all[i].Unknown++
-		}
-	}
-	return all
 }
 
 // placeRow is a node's row of the map: a block for each time in which it had the same.
@@ -262,7 +216,7 @@ type places struct {
 	*Places
 }
 
-type recoveryRow struct{ What, Loss, At, Waited, Key, Restored string }
+type recoveryRow struct{ What, Loss, At, Restored string }
 
 // weightiest are the n of a list that weigh most, in its order.
 func weightiest[T any](all []T, n int, weight func(*T) int64) []T {
@@ -306,7 +260,7 @@ func (p *page) places(r *Report) {
 	})
 	s.MoreOutages, s.MoreMoves = len(r.Places.Outages)-len(s.Outages), r.Places.MoreMoves+len(r.Places.Moves)-len(s.Moves)
 	for _, rec := range r.Places.Recoveries {
-		row := recoveryRow{What: rec.What, Loss: rec.Name, At: moment(rec.At), Waited: millis(rec.Served), Key: rec.Key, Restored: "none was missing"}
+		row := recoveryRow{What: rec.What, Loss: rec.Name, At: moment(rec.At), Restored: "none was missing"}
 		switch rec.Restored {
 		case 0:
 		case history.Never:

@@ -9,9 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"simulacrum/checker"
-	"simulacrum/checker/history"
 )
 
 // samplePlaces is a map of the sample's nine nodes, one of which joins late and one of
@@ -22,7 +19,7 @@ func samplePlaces(rep *Report) *Places {
 		Moves:      []Move{{9e9, "r3", "split", "r3 begins at \"m\"", ""}, {12e9, "r3", "allocator", "s1: rebalance +s9 voter, -s1 voter: done", "diversity; diversity 0.92 -> diversity 1.00"}},
 		Tree:       []Leaf{{"r1", "/Min", "/Table", 3, []string{"(n1,s1):1", "(n4,s4):2", "(n7,s7):3"}, "n1", 4000, true}, {"r2", "/Table", "/Max", 1, []string{"(n1,s1):1"}, "", 70, false}},
 		Earlier:    []Tree{{20e9, []Leaf{{"r1", "/Min", "/Max", 1, []string{"n1", "n8 (learner)"}, "n8", 3000, true}}}},
-		Recoveries: []checker.Recovered{{Name: "power-loss region:eu-west", What: "region", At: 40e9, Restored: 52e9, Served: 6.1e9, Key: "key k05"}, {Name: "crash n2", What: "node", At: 8e9, Served: 9e9, Key: "key k01"}},
+		Recoveries: []Recovery{{Name: "power-loss region:eu-west", What: "region", At: 40e9, Restored: 52e9}, {Name: "crash n2", What: "node", At: 8e9}},
 	}
 	for at := int64(0); at < 80e9; at += 1e9 {
 		m := Moment{At: at, Ranges: 20}
@@ -56,7 +53,7 @@ func TestPlaces(t *testing.T) {
 	page = []byte(html.UnescapeString(string(page)))
 	for _, want := range []string{"n9, 0 s to 30 s: not part of the cluster", "n2, 8 s to 14 s: down", "n1, 0 s to",
 		"ranges, 0 s to 40 s: 0 of 20 under-replicated", "ranges, 40 s to 49 s: 5 of 20 under-replicated, 1 without a quorum", "ranges, 49 s to 52 s: 5 of 20 under-replicated, 0 without",
-		"2 of 3 voters missing: n4 (power lost)", "diversity 0.92 -> diversity 1.00", "power-loss region:eu-west", "after 12.0 s", "2 ranges at the end", "1 ranges at 20 s", "n1 n8 (learner)", `<td>r</td><td>yes</td><td class="n">31</td><td class="n">0</td><td class="n">8</td><td class="n">13.4</td>`, `n4 <small title="zone a">a</small>`} {
+		"2 of 3 voters missing: n4 (power lost)", "diversity 0.92 -> diversity 1.00", "power-loss region:eu-west", "after 12.0 s", "2 ranges at the end", "1 ranges at 20 s", "n1 n8 (learner)", `n4 <small title="zone a">a</small>`} {
 		if !bytes.Contains(page, []byte(want)) {
 			t.Errorf("the page does not say %q", want)
 		}
@@ -76,29 +73,6 @@ func TestPlaces(t *testing.T) {
 	var b bytes.Buffer
 	if err := rep.HTML(&b); err != nil || strings.Contains(b.String(), "h-places") {
 		t.Errorf("nobody looked, and the page has a map (%v)", err)
-	}
-}
-
-// What clients of a region were answered, and the longest time in which they asked and none of
-// them was.
-func TestByRegion(t *testing.T) {
-	rec := history.NewRecorder()
-	do := func(client string, from, to int64, out history.Outcome) {
-		op := rec.Invoke(client, "n1", from*1e9, history.Action{F: history.Read, Key: "a"})
-		rec.Complete(op, to*1e9, out, "", history.Timestamp{})
-	}
-	do("c1", 1, 2, history.OK)
-	do("c2", 2, 3, history.OK)
-	do("c1", 4, 9, history.Fail)
-	do("c2", 5, 6, history.OK)
-	do("c2", 10, 12, history.OK)
-	got := ByRegion(rec.History(), []string{"eu", "us", "asia"}, map[string]string{"c1": "eu", "c2": "us"})
-	want := []Service{{"eu", 1, 1, 1, 0, 5e9, 4e9}, {"us", 1, 3, 0, 0, 2e9, 10e9}, {"asia", 0, 0, 0, 0, 0, 0}}
-	if fmt.Sprint(got) != fmt.Sprint(want) {
-		t.Errorf("%+v", got)
-	}
-	if got[0].Share() != "50.00 %" || got[2].Share() != "no requests" {
-		t.Errorf("%s, %s", got[0].Share(), got[2].Share())
 	}
 }
 

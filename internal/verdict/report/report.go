@@ -5,6 +5,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/verdict/figures"
 )
 
 // Report is all that a page shows. Empty fields leave their section out or say
@@ -31,15 +32,16 @@ type Report struct {
 	RoundTripsNote string
 	// Clients are the names of the endpoints that ask.
 	Clients []string
-	// ClientRegions maps clients to their regions, for availability by region.
+	// ClientRegions maps clients to their regions, for the diagram.
 	ClientRegions map[string]string
-	Verdicts      []checker.Verdict
+	// Figures are those of History. If they are nil, the page takes it for a history without faults or regions.
+	Figures  *figures.Figures
+	Verdicts []checker.Verdict
 	// Judged replaces Verdicts as the evidence on guarantees, unless it is nil: see run.Result.JudgedVerdicts.
 	Judged []checker.Verdict
 	// Circumstances say what the run has put at risk; nil for a history that another test has recorded.
 	Circumstances *checker.Circumstances
 	History       *history.History
-	Costs         []Cost
 	Faults        []Fault
 	Probes        []Probe
 	Knobs         []Knob
@@ -131,18 +133,6 @@ type Spell struct {
 	Effects    int64
 	// Missed is set if the fault affected none of its targets. Charts then leave the spell out.
 	Missed bool
-}
-
-// Cost is how many messages went between nodes for each acknowledged operation of a kind,
-// until its answer: those of the client come on top.
-type Cost struct {
-	Kind       string  `json:"kind"`
-	Consensus  bool    `json:"consensus"` // replicas had to agree before the answer
-	Operations int     `json:"operations"`
-	Local      int     `json:"without_a_message"` // of these
-	Median     int     `json:"median"`
-	Mean       float64 `json:"mean"`
-	Most       int     `json:"most"`
 }
 
 // Probe is a rare point of the code and how often the run reached it.

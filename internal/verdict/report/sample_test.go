@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/verdict/figures"
 )
 
 // sample is a report such as a bad run gives: three regions, faults of several
@@ -109,9 +110,8 @@ func sample(ops int) *Report {
 			rep.Topology = append(rep.Topology, Node{Name: fmt.Sprintf("n%d", 3*i+j+1), Region: reg, Zone: string(rune('a' + j))})
 		}
 	}
-	rep.Costs = []Cost{{"r", false, 9120, 801, 2, 1.98, 64}, {"r", true, 31, 0, 8, 13.4, 40}}
 	rep.Places = samplePlaces(rep)
-	rep.Verdicts = append(res.Verdicts, checker.Vacuity(h, []checker.Want{{F: history.Read, Min: 100}, {F: history.Write, Min: 100}}), checker.Availability(h, nil, history.Never),
+	rep.Verdicts = append(res.Verdicts, checker.Vacuity(h, []checker.Want{{F: history.Read, Min: 100}, {F: history.Write, Min: 100}}), figures.Run{History: h, FirstFault: history.Never}.Figures().Verdict(),
 		checker.Liveness(h, 71e9, []string{"k00", "k01", "k02"}))
 	return rep
 }

@@ -67,7 +67,7 @@ func TestHistoryWithoutTimesHasNoRates(t *testing.T) {
 	for _, untimed := range []bool{false, true} {
 		r.History.Untimed = untimed
 		text := pageText(t, r)
-		for _, part := range []string{"<dt>Throughput", "Operations per second", ">p99</th>"} {
+		for _, part := range []string{"<dt>Longest wait", "Operations per second", ">p99</th>"} {
 			if strings.Contains(text, part) == untimed {
 				t.Errorf("untimed is %t, and so is the presence of %q", untimed, part)
 			}

@@ -12,6 +12,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/verdict/figures"
 )
 
 // Write makes the directory and writes the report into it, replacing files of an
@@ -97,12 +98,12 @@ func (r *Report) results() ([]byte, error) {
 		Valid       checker.Valid     `json:"valid"`
 		Skewed      bool              `json:"skewed,omitempty"`
 		Verdicts    []checker.Verdict `json:"verdicts"`
-		Messages    []Cost            `json:"messages,omitempty"`
+		Figures     *figures.Figures  `json:"figures"`
 		Places      *Places           `json:"places,omitempty"`
 		Explanation *Explanation      `json:"explanation,omitempty"`
 		Timeline    *Timeline         `json:"timeline,omitempty"`
 		Trace       string            `json:"trace,omitempty"`
-	}{checker.Worst(vs...), r.Skewed, vs, r.Costs, r.Places, r.Explanation, r.Timeline, r.TraceHash}, "", "  ")
+	}{checker.Worst(vs...), r.Skewed, vs, r.figures(), r.Places, r.Explanation, r.Timeline, r.TraceHash}, "", "  ")
 }
 
 // certified tells whether some verdict has evidence to give.

@@ -75,6 +75,7 @@ func (x Check) Verdict() (v checker.Verdict, evidence []runs.Evidence) {
 				v.Summary = fmt.Sprintf("broken at %s by %s: %s", r.Broken.At, r.Broken, r.Query)
 			}
 			v.Valid = checker.Violation
+			v.Anomalies = append(v.Anomalies, checker.Anomaly{Kind: checker.BrokenInvariant, At: int64(r.Broken.At), Subject: strings.Join(strings.Fields(r.Query), " ")})
 			race := x.Races.Blame(historyTS(r.Broken.Timestamp))
 			lines := slices.Concat([]string{r.String()}, x.describeWriter(r.Broken), race)
 			if strings.Contains(r.Gave, "NULL") {

@@ -6,23 +6,18 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/checker"
-	"simulacrum/checker/history"
 	"simulacrum/cluster/invariants"
 	"simulacrum/cluster/survey"
 	"simulacrum/db/keys"
 	"simulacrum/internal/verdict/report"
-	"simulacrum/nemesis"
 	"simulacrum/simtest/cli/output"
 )
 
 // Input is what a run has observed of its ranges.
 type Input struct {
 	Survey     *survey.Survey
-	Recoveries []checker.Recovered
+	Recoveries []report.Recovery
 	Movements  []invariants.Movement
-	History    *history.History
-	Clients    []nemesis.Place
 	// Reason returns why an event happened, and Decision what a store decided and why.
 	Reason   func(survey.Event) string
 	Decision func(*invariants.Movement) (decision, reason string)
@@ -77,15 +72,6 @@ func Build(res Input) *report.Places {
 			last = shape
 		}
 	}
-	regionOf := map[string]string{}
-	var regions []string
-	for _, c := range res.Clients {
-		regionOf[c.Name] = c.Region
-		if !slices.Contains(regions, c.Region) {
-			regions = append(regions, c.Region)
-		}
-	}
-	p.Regions = report.ByRegion(res.History, regions, regionOf)
 	return p
 }
 

@@ -70,7 +70,7 @@ const maxRound, defaultRound = 100_000, 16
 
 // forRuns and forSweeps are the flags that make sense for one kind only.
 var (
-	forRuns   = [...]string{"seed", "until", "why", "fork", "plan", "v", "inspect", "copy", "spans", "explain", "break", "stacks"}
+	forRuns   = [...]string{"seed", "until", "why", "story", "fork", "plan", "v", "inspect", "copy", "spans", "explain", "break", "stacks"}
 	forSweeps = [...]string{"jobs", "shuffle", "budget", "shard", "junit", "search", "round", "spaces", "fail-fast"}
 )
 
@@ -123,6 +123,7 @@ func flagsInto(o *Options) *flag.FlagSet {
 	f.StringVar(&o.Spans, "spans", "", "write what these `operations` waited for to spans.json, which Perfetto opens; give their numbers, such as 7,20-25")
 	f.StringVar(&o.Plan, "plan", "", "inject the faults of this plan `file`, extending the fault window if necessary")
 	f.StringVar(&o.Reference, "reference", "", "compare SQL results with the PostgreSQL server at this `URL`")
+	f.StringVar(&o.Story, "story", "", "print what the operation with this `number` read, wrote and locked; or the last operations on this key")
 	f.Func("why", "print the chain of causes that led to this `event`", o.parseWhy)
 	f.Func("break", "stop the attached debugger just before this `event` runs", o.parseBreak)
 	f.Func("fork", "`EVENT:SEED`, continue with other randomness from that event on", o.parseFork)
@@ -160,7 +161,7 @@ func (o *Options) validateReal(given map[string]bool) error {
 	if !o.Real {
 		return nil
 	}
-	for _, name := range []string{"check-determinism", "shrink", "explain", "why", "fork", "break", "stacks", "inspect", "copy", "spans", "search", "from"} {
+	for _, name := range []string{"check-determinism", "shrink", "explain", "why", "story", "fork", "break", "stacks", "inspect", "copy", "spans", "search", "from"} {
 		if given[name] {
 			return &run.UsageError{What: fmt.Sprintf("-%s needs simulated nodes", name), Remedy: "drop it or -real"}
 		}
@@ -212,8 +213,8 @@ func (o *Options) validate(given map[string]bool) error {
 		return &run.UsageError{What: "-explain shrinks the run and makes many others", Remedy: "drop -shrink, -v, -why, -until, -fork, -inspect, -break and -check-determinism"}
 	case o.Copy != "" && (o.Shrink || o.Explain):
 		return &run.UsageError{What: "-copy is for one run", Remedy: "drop -shrink and -explain"}
-	case o.Spans != "" && (o.Shrink || o.Explain):
-		return &run.UsageError{What: "-spans is for one run", Remedy: "drop -shrink and -explain"}
+	case (o.Spans != "" || o.Story != "") && (o.Shrink || o.Explain):
+		return &run.UsageError{What: "-spans and -story are for one run", Remedy: "drop -shrink and -explain"}
 	case o.Break > 0 && (o.Shrink || o.Twice):
 		return &run.UsageError{What: "-break is for one run", Remedy: "drop -shrink and -check-determinism"}
 	case o.Shrink && (o.Twice || o.Verbose || o.Why > 0 || o.Until > 0 || o.Fork != nil):

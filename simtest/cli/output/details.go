@@ -7,8 +7,6 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"simulacrum/checker/history"
-	"simulacrum/internal/verdict/report"
 	"simulacrum/simtest/run"
 )
 
@@ -26,7 +24,6 @@ func (c *Console) reportDetails(w io.Writer, q run.Request, r *run.Result) {
 	if r.FirstAnswer > 0 {
 		fmt.Fprintf(w, "  start-up: %v until the first answer\n", threeDigits(r.FirstAnswer))
 	}
-	reportReads(w, r.Messages)
 	if len(r.Verdicts) > 0 {
 		fmt.Fprintf(w, "\nverdicts\n")
 		c.reportVerdicts(w, q, r, r.Verdicts)
@@ -132,18 +129,4 @@ func reportOperations(w io.Writer, ops []run.OpCount) {
 		fmt.Fprintf(t, "%s\t%d\t%d\t%d\t\n", o.Kind, o.OK, o.Failed, o.Info)
 	}
 	t.Flush()
-}
-
-// reportReads prints the cost of reads, with and without consensus.
-func reportReads(w io.Writer, all []report.Cost) {
-	for _, c := range all {
-		if c.Kind != history.Read.String() {
-			continue
-		}
-		how := "without consensus"
-		if c.Consensus {
-			how = "with consensus"
-		}
-		fmt.Fprintf(w, "  a read %s: %d messages between nodes (median of %d), %.1f on average\n", how, c.Median, c.Operations, c.Mean)
-	}
 }

@@ -23,7 +23,7 @@ func reportFindings(w io.Writer, findings []run.Finding) {
 	}
 	fmt.Fprintln(w)
 	for i, f := range findings[:min(len(findings), maxListedFindings)] {
-		fmt.Fprintf(w, "finding %d, %s: %s\n", i+1, when(&f), Cut(f.Name))
+		fmt.Fprintf(w, "finding %d, %s: %s\n", i+1, when(&f), Cut(f.Headline()))
 		if len(f.Consequences) > 0 {
 			fmt.Fprintf(w, "  it can explain: %s\n", Cut(strings.Join(consequenceTitles(&f), "; ")))
 		}

@@ -19,7 +19,11 @@ func (c *Console) Run(q run.Request, r *run.Result, twice bool) error {
 		fmt.Fprintf(w, "\n%s\n", Indent(r.Replay))
 	}
 	reportFindings(w, r.Findings)
-	reportTimeline(w, r.Timeline)
+	if r.Story != nil {
+		fmt.Fprintf(w, "\n%s\n%s\n", r.Story.Title, Indent(r.Story.Short().String()))
+	} else {
+		reportTimeline(w, r.Timeline)
+	}
 	if c.Details {
 		c.reportDetails(w, q, r)
 	} else {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/internal/verdict/guarantee"
 	"simulacrum/simtest/run"
 )
@@ -25,8 +26,8 @@ const (
 	maxWarnings   = 3
 )
 
-// reportSummary prints the failed checks with their explanations, and then a table about the run
-// that begins with what held.
+// reportSummary prints the failed checks with their explanations, and then a table: what was run, which
+// failures it met, what held, and what was not tested.
 func (c *Console) reportSummary(w io.Writer, q run.Request, r *run.Result) {
 	reportBreakdown(w, r)
 	if failed := failedVerdicts(r); len(failed) > 0 {
@@ -46,16 +47,16 @@ func (c *Console) reportSummary(w io.Writer, q run.Request, r *run.Result) {
 		}
 	}
 	account := guarantee.Judge(r.JudgedVerdicts(), r.Circumstances)
+	row("system", systemText(r))
+	row("operations", operationsText(r.Operations))
+	row("faults", faultsText(r.Faults))
+	row("failures", limitLines(wrap(failuresText(r.Exposures)), 2))
 	row("anomalies", limitLines(wrap(strings.Join(account.Titles(), "; ")), maxCheckLines))
 	row("violated", strings.Join(wrap(account.Phrase(guarantee.Violated)), "\n"))
 	row("undecided", strings.Join(wrap(account.Phrase(guarantee.Undecided)), "\n"))
 	row("held", limitLines(wrap(account.Headline()), maxCheckLines))
-	row(checker.NotJudged, limitLines(wrap(account.Phrase(guarantee.Untested)), 1))
+	row("not tested", limitLines(wrap(strings.Join(append(account.Untested(), blindSpots(r.Verdicts)...), "; ")), maxCheckLines))
 	row("warning", warningsText(r.Warnings))
-	row("system", systemText(r))
-	row("operations", operationsText(r.Operations))
-	row("faults", faultsText(r.Faults))
-	row("sensitivity", sensitivityText(r.Verdicts))
 	if r.FirstAnswer > 0 {
 		row("start-up", fmt.Sprintf("%v until the first answer", threeDigits(r.FirstAnswer)))
 	}
@@ -156,7 +157,28 @@ func faultsText(faults []run.FaultCount) string {
 	return limitLines(wrap(text), 2)
 }
 
-func latencyText(l *checker.Latency) string {
+// blindSpots returns what the checks of histories could not have found.
+func blindSpots(verdicts []run.Verdict) (all []string) {
+	for _, v := range verdicts {
+		if s := v.Sensitivity; s != nil && s.Untested != "" && !slices.Contains(all, s.Untested) {
+			all = append(all, s.Untested)
+		}
+	}
+	return all
+}
+
+// failuresText names the failures that the clients have met.
+func failuresText(exposures []run.Exposure) string {
+	var met []string
+	for _, x := range exposures {
+		if x.Requests > 0 {
+			met = append(met, string(x.Failure))
+		}
+	}
+	return strings.Join(met, ", ")
+}
+
+func latencyText(l *figures.Latency) string {
 	return fmt.Sprintf("p50 %v, p95 %v, p99 %v, max %v", threeDigits(l.P50), threeDigits(l.P95), threeDigits(l.P99), threeDigits(l.Max))
 }
 

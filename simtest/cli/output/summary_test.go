@@ -5,14 +5,14 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/checker"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/simtest/run"
 )
 
 // crowdedResult returns a passing result with more of everything than a summary can show.
 func crowdedResult() *run.Result {
 	r := &run.Result{Scenario: "s", Seed: 7, Trace: "00ff", Nodes: 9, Regions: 3, Clients: 30, Files: []string{"d/plan.txt", "d/index.html"},
-		Latency:    &checker.Latency{P50: 1_234_567, P95: 99_999, P99: 1e9, Max: 12_345e6},
+		Latency:    &figures.Latency{P50: 1_234_567, P95: 99_999, P99: 1e9, Max: 12_345e6},
 		Operations: []run.OpCount{{Kind: "r", OK: 5, Failed: 1}, {Kind: "w", OK: 2, Info: 3}},
 		Verdicts:   []run.Verdict{{Check: "availability", Verdict: run.WordOK, Summary: strings.Repeat("up ", 200)}}}
 	for i := range 100 {
@@ -40,8 +40,8 @@ func TestSummaryOfPassingRun(t *testing.T) {
 	if n > 28 || lines[0] != "s, seed 7: ok" || lines[n-2] != "trace 00ff" || lines[n-1] != "simulate -scenario s -seed 7 -check-determinism" {
 		t.Errorf("%d lines:\n%s", n, text)
 	}
-	for _, want := range []string{"9 nodes in 3 regions, 30 clients", "7 ok, 1 failed, 3 with unknown outcome", "90 injected", "ok\n\nheld          the check a-rather-long-name-1;",
-		"not judged    check a-rather-long-name-0;", "p50 1.23ms, p95 100µs, p99 1s, max 12.3s", "availability  up up", "report        d/index.html"} {
+	for _, want := range []string{"9 nodes in 3 regions, 30 clients", "7 ok, 1 failed, 3 with unknown outcome", "90 injected", "ok\n\nsystem ", "held          the check a-rather-long-name-1;",
+		"not tested    ", "p50 1.23ms, p95 100µs, p99 1s, max 12.3s", "availability  up up", "report        d/index.html"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing:\n%s", want, text)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/internal/host/soak"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/run"
 )
@@ -46,7 +47,7 @@ func drawResult(t *rapid.T) *run.Result {
 	r.Parameters = &run.Parameters{Recovery: bound, MaxOffset: bound, Failovers: []run.FailoverBound{{Kind: "crash", Bound: bound}}}
 	r.RoundTrips = []run.RoundTrip{{From: "a", To: "b", Min: bound / 200, Max: bound / 100}}
 	failure := rapid.SampledFrom(failureKinds).Draw(t, "failure").Name
-	r.Exposures = []run.Exposure{{Failure: failure, AtRisk: rapid.Bool().Draw(t, "at risk"), Requests: 3, Answered: small.Draw(t, "answered"), Outage: rapid.Int64Range(0, 30e9).Draw(t, "outage")}}
+	r.Exposures = []run.Exposure{{Failure: failure, AtRisk: rapid.Bool().Draw(t, "at risk"), Impact: figures.Impact{Requests: 3, Answered: small.Draw(t, "answered"), LongestOutage: rapid.Int64Range(0, 30e9).Draw(t, "outage")}}}
 	return r
 }
 

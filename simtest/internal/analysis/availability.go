@@ -1,10 +1,11 @@
 package analysis
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 	"time"
 
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/simtest/run"
 )
 
@@ -61,16 +62,14 @@ func (d distribution) describeMedian(labels [buckets]string) string {
 
 // impact is what clients saw of one kind of failure.
 type impact struct {
-	Runs         int `json:"runs"`
-	AtRisk       int `json:"at_risk,omitempty"` // the runs in which it met the clients' work
-	InFlight     int `json:"in_flight,omitempty"`
-	Transactions int `json:"transactions,omitempty"`
+	Runs   int `json:"runs"`
+	AtRisk int `json:"at_risk,omitempty"` // the runs in which it met the clients' work
 	// The distributions cover the runs in which a request overlapped the failure.
-	Answered        distribution  `json:"answered,omitzero"`
-	Outage          distribution  `json:"outage,omitzero"`
-	Recovery        distribution  `json:"recovery,omitzero"`
-	LongestOutage   time.Duration `json:"longest_outage_ns,omitempty"`
-	LongestRecovery time.Duration `json:"longest_recovery_ns,omitempty"`
+	Answered      distribution  `json:"answered,omitzero"`
+	Outage        distribution  `json:"outage,omitzero"`
+	Wait          distribution  `json:"wait,omitzero"`
+	LongestOutage time.Duration `json:"longest_outage_ns,omitempty"`
+	LongestWait   time.Duration `json:"longest_wait_ns,omitempty"`
 }
 
 func impactOf(x run.Exposure) impact {
@@ -82,19 +81,19 @@ func impactOf(x run.Exposure) impact {
 		return impact{Runs: 1, AtRisk: atRisk}
 	}
 	return impact{
-		Runs: 1, AtRisk: atRisk, InFlight: x.InFlight, Transactions: x.Transactions,
+		Runs: 1, AtRisk: atRisk,
 		Answered:      distributionOf(int64(100*x.Answered/x.Requests), percentLimits),
-		Outage:        distributionOf(x.Outage/int64(time.Second), secondsLimits),
-		Recovery:      distributionOf(x.Recovery/int64(time.Second), secondsLimits),
-		LongestOutage: time.Duration(x.Outage), LongestRecovery: time.Duration(x.Recovery),
+		Outage:        distributionOf(x.LongestOutage/int64(time.Second), secondsLimits),
+		Wait:          distributionOf(x.LongestWait/int64(time.Second), secondsLimits),
+		LongestOutage: time.Duration(x.LongestOutage), LongestWait: time.Duration(x.LongestWait),
 	}
 }
 
 func (i impact) plus(o impact) impact {
 	return impact{
-		Runs: i.Runs + o.Runs, AtRisk: i.AtRisk + o.AtRisk, InFlight: i.InFlight + o.InFlight, Transactions: i.Transactions + o.Transactions,
-		Answered: i.Answered.plus(o.Answered), Outage: i.Outage.plus(o.Outage), Recovery: i.Recovery.plus(o.Recovery),
-		LongestOutage: max(i.LongestOutage, o.LongestOutage), LongestRecovery: max(i.LongestRecovery, o.LongestRecovery),
+		Runs: i.Runs + o.Runs, AtRisk: i.AtRisk + o.AtRisk,
+		Answered: i.Answered.plus(o.Answered), Outage: i.Outage.plus(o.Outage), Wait: i.Wait.plus(o.Wait),
+		LongestOutage: max(i.LongestOutage, o.LongestOutage), LongestWait: max(i.LongestWait, o.LongestWait),
 	}
 }
 
@@ -106,14 +105,14 @@ func (i impact) Histograms() []histogram {
 	durations := func(title string, d distribution, longest time.Duration) histogram {
 		h := histogramOf(title, d, secondsLabels, "s")
 		if longest > 0 {
-			h.Note += fmt.Sprintf(", worst %.1f s", longest.Seconds())
+			h.Note += ", worst " + figures.Seconds(int64(longest))
 		}
 		return h
 	}
 	return []histogram{
 		histogramOf("Requests answered", i.Answered, percentLabels, "%"),
 		durations("Longest outage", i.Outage, i.LongestOutage),
-		durations("Recovery", i.Recovery, i.LongestRecovery),
+		durations("Longest wait", i.Wait, i.LongestWait),
 	}
 }
 
@@ -137,4 +136,25 @@ func histogramOf(title string, d distribution, labels [buckets]string, unit stri
 		h.Bars = append(h.Bars, histogramBar{Label: labels[i], Runs: runs, X: i * width, Top: baseline - height, Height: height})
 	}
 	return h
+}
+
+// worstRun is the run with the longest outage, whatever caused that.
+type worstRun struct {
+	Run    Run            `json:"run"`
+	Outage figures.Outage `json:"outage"`
+}
+
+func (w worstRun) plus(o worstRun) worstRun {
+	if longer := cmp.Compare(o.Outage.Length(), w.Outage.Length()); longer > 0 || longer == 0 && first(w.Run, o.Run) != w.Run {
+		return o
+	}
+	return w
+}
+
+// Worst returns the run with the longest outage, or nil if none had one.
+func (d *Document) Worst() *worstRun {
+	if d.total.Worst.Outage.Length() == 0 {
+		return nil
+	}
+	return &d.total.Worst
 }

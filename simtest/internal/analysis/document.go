@@ -88,6 +88,8 @@ type Finding struct {
 	Outcome, Reason string
 	// Anomaly is the title of what the runs have in common, if they ended with a violation.
 	Anomaly string
+	// Headline is that of the example's run.Finding, or "".
+	Headline string
 	// Name is that of the run.Finding, or "". Known is set if the user has named it as known.
 	Name  string
 	Known bool
@@ -224,7 +226,7 @@ func (d *Document) Topologies() (all []topology) {
 		}
 		all[i].Scenarios = append(all[i].Scenarios, s.Name)
 		for j, r := range s.Design.Regions {
-			all[i].Regions[j].Clients = max(all[i].Regions[j].Clients, r.Clients)
+			all[i].Regions[j].Clients = max(all[i].Regions[j].Clients, int(s.MostClients[r.Name]))
 		}
 	}
 	slices.SortStableFunc(all, func(a, b topology) int { return cmp.Compare(len(b.Scenarios), len(a.Scenarios)) })

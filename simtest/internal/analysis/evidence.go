@@ -3,9 +3,11 @@ package analysis
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"simulacrum/checker"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/internal/verdict/guarantee"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/run"
@@ -18,6 +20,9 @@ type Evidence struct {
 	FewestNodes int         `json:"fewest_nodes,omitempty"`
 	Operations  operations  `json:"operations,omitzero"`
 	Parameters  parameters  `json:"parameters,omitzero"`
+	Worst       worstRun    `json:"worst,omitzero"`
+	// MostClients has, by region, the most that any run had.
+	MostClients sums[string, highest] `json:"most_clients,omitempty"`
 
 	Claims    sums[string, claim]       `json:"claims,omitempty"`    // by guarantee
 	Anomalies sums[string, count]       `json:"anomalies,omitempty"` // by title: the runs that had it
@@ -50,6 +55,10 @@ func (s *sums[K, V]) merge(other sums[K, V]) {
 type count int
 
 func (c count) plus(other count) count { return c + other }
+
+type highest int
+
+func (h highest) plus(other highest) highest { return max(h, other) }
 
 // Run names a run.
 type Run struct {
@@ -89,8 +98,16 @@ func cellOf(state guarantee.State, runs int) (c Cell) {
 	return c
 }
 
-// state returns the worst state of the runs, or 0 if there are none.
+// state returns what the runs show together. A few undecided ones do not hide the passes.
 func (c Cell) state() guarantee.State {
+	if c.Violated == 0 && c.Held > c.Undecided {
+		return guarantee.Held
+	}
+	return c.worst()
+}
+
+// worst returns the worst state of the runs, or 0 if there are none.
+func (c Cell) worst() guarantee.State {
 	switch {
 	case c.Violated > 0:
 		return guarantee.Violated
@@ -107,9 +124,9 @@ func (c Cell) Runs() int { return c.Held + c.Undecided + c.Violated }
 
 func (c Cell) plus(other Cell) Cell {
 	switch {
-	case other.state() > c.state():
+	case other.worst() > c.worst():
 		c.Example = other.Example
-	case other.state() == c.state():
+	case other.worst() == c.worst():
 		c.Example = first(c.Example, other.Example)
 	}
 	c.Held += other.Held
@@ -145,6 +162,18 @@ func claimOf(j guarantee.Judgment, name Run, had checker.Circumstances, exposure
 		}
 	}
 	return c
+}
+
+// exposuresBefore returns the failures that began before a guarantee was first seen to be violated. An outage
+// is dated from its start, and a later fault can prolong it.
+func exposuresBefore(r *run.Result, j guarantee.Judgment, all []run.Exposure) []run.Exposure {
+	evident := int64(math.MaxInt64)
+	for _, a := range r.Anomalies() {
+		if j.State == guarantee.Violated && a.Exit == run.ExitSafety && a.At > 0 && slices.Contains(j.Checks, a.Check) {
+			evident = min(evident, a.At)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(x run.Exposure) bool { return x.First > evident })
 }
 
 // putsAtRisk reports whether a failure has met the work that a guarantee is about.
@@ -228,12 +257,19 @@ func (e *Evidence) Add(r *run.Result) {
 	name, verdicts, exposures := Run{r.Scenario, r.Seed}, r.JudgedVerdicts(), exposuresOf(r)
 	account, parameters := guarantee.Judge(verdicts, r.Circumstances), parametersOf(r)
 	e.Parameters.merge(&parameters)
-	e.addDesign(r.Design, r.Nodes)
+	if e.addDesign(r.Design, r.Nodes); r.Design != nil {
+		for _, region := range r.Design.Regions {
+			e.MostClients.add(region.Name, highest(region.Clients))
+		}
+	}
+	if r.Figures != nil {
+		e.Worst = e.Worst.plus(worstRun{name, r.Figures.LongestOutage(figures.Always)})
+	}
 	for _, op := range r.Operations {
 		e.Operations = e.Operations.plus(operations{op.OK, op.Failed, op.Info, []string{op.Kind}})
 	}
 	for _, j := range account.Judgments {
-		e.Claims.add(j.Name, claimOf(j, name, r.Circumstances, exposures))
+		e.Claims.add(j.Name, claimOf(j, name, r.Circumstances, exposuresBefore(r, j, exposures)))
 	}
 	for _, title := range account.Titles() {
 		e.Anomalies.add(title, 1)
@@ -260,6 +296,8 @@ func (e *Evidence) Merge(other *Evidence) {
 	e.addDesign(other.Design, other.FewestNodes)
 	e.Operations = e.Operations.plus(other.Operations)
 	e.Parameters.merge(&other.Parameters)
+	e.Worst = e.Worst.plus(other.Worst)
+	e.MostClients.merge(other.MostClients)
 	e.Claims.merge(other.Claims)
 	e.Anomalies.merge(other.Anomalies)
 	e.Models.merge(other.Models)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"simulacrum/checker"
+	"simulacrum/internal/verdict/figures"
 	"simulacrum/simtest/run"
 )
 
@@ -41,7 +42,8 @@ func TestCellShowsItsWorstStateAndLinksToTheFirstSuchRun(t *testing.T) {
 		example uint64
 	}{
 		{[]*run.Result{runOf(2, ok), runOf(1, ok), runOf(3, ok)}, "✓ 3", 1},
-		{[]*run.Result{runOf(1, ok), runOf(3, unknown), runOf(2, ok)}, "? 1 of 3", 3},
+		{[]*run.Result{runOf(1, ok), runOf(3, unknown), runOf(2, ok)}, "✓ 2 of 3", 3},
+		{[]*run.Result{runOf(1, ok), runOf(3, unknown), runOf(2, unknown)}, "? 2 of 3", 2},
 		{[]*run.Result{runOf(1, unknown), runOf(4, violation), runOf(3, violation)}, "✕ 2 of 3", 3},
 	} {
 		d := documentOf(c.runs...)
@@ -153,13 +155,13 @@ func TestMapJoinsAModelOnlyToTheNextWeakerOnes(t *testing.T) {
 
 func TestAvailabilityCoversOnlyRunsWithAnOverlappingRequest(t *testing.T) {
 	r := runOf(1, run.WordOK)
-	r.Exposures = []run.Exposure{{Failure: run.NodeLoss, Requests: 10, Answered: 8, Outage: 3e9}}
+	r.Exposures = []run.Exposure{{Failure: run.NodeLoss, Impact: figures.Impact{Requests: 10, Answered: 8, LongestOutage: 3e9}}}
 	loss := documentOf(r, runOf(2, run.WordOK, run.NodeLoss)).Failures()[0]
 	var notes []string
 	for _, h := range loss.Histograms() {
 		notes = append(notes, h.Note)
 	}
-	want := []string{"median 75–90 %", "median 2–5 s, worst 3.0 s", "median <1 s"}
+	want := []string{"median 75–90 %", "median 2–5 s, worst 3.00 s", "median <1 s"}
 	if loss.Runs != 2 || loss.Measured() != 1 || !slices.Equal(notes, want) {
 		t.Errorf("%d of %d runs give %q, want 1 of 2 and %q", loss.Measured(), loss.Runs, notes, want)
 	}

@@ -127,23 +127,6 @@ func (f Finding) Class() string {
 // Rate returns the share of runs that failed.
 func (f Finding) Rate() string { return fmt.Sprintf("%.3g %%", float64(100*f.Failed)/float64(f.Runs)) }
 
-// Elsewhere returns how many runs had the anomaly of a finding, but belong to another finding.
-func (d *Document) Elsewhere(f Finding) int {
-	if !f.IsViolation() {
-		return 0
-	}
-	return max(int(d.total.Anomalies[f.Anomaly])-f.Failed, 0)
-}
-
-// Share describes how many runs a finding has, and how many others had its anomaly.
-func (d *Document) Share(f Finding) string {
-	share := number(f.Failed) + " of " + number(f.Runs)
-	if n := d.Elsewhere(f); n > 0 {
-		share += ", and " + number(n) + " more under other findings"
-	}
-	return share
-}
-
 // CleanRuns returns how many passing runs show that the failure has become rarer.
 func (f Finding) CleanRuns() int { return fisher.PassesNeeded(f.Failed, f.Runs) }
 

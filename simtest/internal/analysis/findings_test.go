@@ -94,13 +94,3 @@ func TestTheChartMarksTheAnomalyThatIsDrawn(t *testing.T) {
 		t.Errorf("the mark is at %d, want 20", got)
 	}
 }
-
-func TestARateMentionsTheRunsUnderOtherFindings(t *testing.T) {
-	lost, stale := checker.Anomaly{Kind: checker.LostWrite}, checker.Anomaly{Kind: checker.StaleRead}
-	d := documentOf(failedAt(false, lost, stale), failedAt(false, stale))
-	for anomaly, want := range map[string]string{"Lost write": "1 of 2", "Stale read": "1 of 2, and 1 more under other findings"} {
-		if got := d.Share(Finding{Exit: run.ExitSafety, Anomaly: anomaly, Failed: 1, Runs: 2}); got != want {
-			t.Errorf("%s: got %q, want %q", anomaly, got, want)
-		}
-	}
-}

@@ -132,11 +132,11 @@ func (c Cell) Text() string {
 	return "untested"
 }
 
-// Part returns the number of runs in the worst state, or 0 if all are in that state. "4 of 4" would
+// Part returns the number of runs in the cell's state, or 0 if all are in that state. "4 of 4" would
 // read as a rate, although some guarantees get a verdict only in the runs that violate them.
 func (c Cell) Part() int {
-	if worst := cmp.Or(c.Violated, c.Undecided); worst < c.Runs() {
-		return worst
+	if part := cmp.Or(c.Violated, max(c.Undecided, c.Held)); part < c.Runs() {
+		return part
 	}
 	return 0
 }
@@ -153,6 +153,9 @@ func (d *Document) linkedRuns() (runs []Run) {
 		for _, entry := range row.Under {
 			add(entry.Example)
 		}
+	}
+	if worst := d.Worst(); worst != nil {
+		add(worst.Run)
 	}
 	for _, anomaly := range d.Permitted() {
 		add(anomaly.Example)

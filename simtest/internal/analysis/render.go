@@ -75,7 +75,7 @@ func (d *Document) Markdown() string {
 		for _, alias := range f.Aliases {
 			reason += "; also as: " + alias.Name
 		}
-		findings = append(findings, []string{f.Title(), reason, d.Share(f), d.Name(f.Smallest), f.Command})
+		findings = append(findings, []string{f.Title(), reason, number(f.Failed) + " of " + number(f.Runs), d.Name(f.Smallest), f.Command})
 	}
 	writeTable(w, findings, maxMarkdownFindings)
 	matrix := [][]string{{"guarantee", "all " + d.Units()}}

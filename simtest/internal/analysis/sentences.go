@@ -28,6 +28,7 @@ func (d *Document) Summary() []statement {
 		{"Violated", d.withState(guarantee.Violated)},
 		{"Undecided", d.withState(guarantee.Undecided)},
 		{"Held", cmp.Or(d.withState(guarantee.Held), "No guarantee was shown to hold.")},
+		{"Worst run", d.worst()},
 		{"Permitted", d.permitted()},
 		{"Not tested", d.untested()},
 	}
@@ -194,7 +195,9 @@ func (d *Document) withState(state guarantee.State) string {
 		if part := row.All.Part(); part > 0 {
 			runs = number(part) + " of " + runs
 		}
-		if state != guarantee.Held {
+		if state == guarantee.Held && row.All.Undecided > 0 {
+			runs += "; the others are undecided"
+		} else if state != guarantee.Held {
 			only = ", judged only in the "
 		}
 		if state != guarantee.Held && row.All.Runs() < d.Runs {
@@ -209,6 +212,13 @@ func (d *Document) withState(state guarantee.State) string {
 		return ""
 	}
 	return capitalize(listUpTo(parts, maxGuarantees)) + "." + note
+}
+
+func (d *Document) worst() string {
+	if w := d.Worst(); w != nil {
+		return "The longest outage lasted " + w.Outage.String() + ", in " + d.Name(w.Run) + "."
+	}
+	return ""
 }
 
 func (d *Document) permitted() string {
@@ -233,6 +243,11 @@ func (d *Document) untested() string {
 		sentences = append(sentences, capitalize(list(names))+", which occurred while too few requests succeeded.")
 	}
 	sentences = append(sentences, d.untestedGuarantees()...)
+	for _, section := range d.Unreached {
+		if len(section.Names) == section.Total {
+			sentences = append(sentences, "No run reached any of the "+number(section.Total)+" "+section.Title+".")
+		}
+	}
 	if n := len(d.Gaps()); n > 0 {
 		sentences = append(sentences, "For "+counted(n, "guarantee")+", not all of the injected failures were tested, as the matrix shows.")
 	}
@@ -328,7 +343,7 @@ func (*Document) Confidence() int { return confidencePercent }
 // Bound returns the bound on the rate of violations that a cell gives, or "" if it gives none.
 func (d *Document) Bound(c Cell) string {
 	isSample := !d.Guided && !d.Recorded && d.Exit != run.ExitNotDeterministic
-	if !isSample || d.failsAsAWhole() || c.state() != guarantee.Held {
+	if !isSample || d.failsAsAWhole() || c.worst() != guarantee.Held {
 		return ""
 	}
 	return bound(c.Held)

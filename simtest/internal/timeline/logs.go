@@ -31,7 +31,12 @@ type LogLine struct {
 	Node, Pattern, Text string
 	At                  sim.Time
 	Times               int
+	// recent are the last different texts with that pattern, each with its own count.
+	recent []LogLine
 }
+
+// maxRecent is how many different texts of one pattern a timeline can show.
+const maxRecent = 3
 
 // Add records a line.
 func (l *Logs) Add(at sim.Time, node, text string) {
@@ -51,6 +56,12 @@ func (l *Logs) Add(at sim.Time, node, text string) {
 	}
 	line.At, line.Text = at, text
 	line.Times++
+	equal := LogLine{Node: node, Text: withoutTimestamp(text)}
+	if i := slices.IndexFunc(line.recent, func(other LogLine) bool { return other.Text == equal.Text }); i >= 0 {
+		equal.Times, line.recent = line.recent[i].Times, slices.Delete(line.recent, i, i+1)
+	}
+	equal.At, equal.Times = at, equal.Times+1
+	line.recent = append(line.recent[max(len(line.recent)-maxRecent+1, 0):], equal)
 }
 
 // AddLater records only that a node writes such a line too. A follower often does so a moment after its leader.
@@ -90,13 +101,19 @@ func lastRepeatedError(lines []*LogLine, node string) (last *LogLine) {
 // timestamp matches the dates and times of common formats of logs. The timeline has times of its own.
 var timestamp = regexp.MustCompile(`(?:"\w+":"|\w+=)?\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d[.\d]*(?:Z|[+-]\d\d:?\d\d)?(?:",|\s*)`)
 
-// String returns the line without its timestamp, and how often it was written.
+func withoutTimestamp(text string) string {
+	return strings.TrimSpace(timestamp.ReplaceAllString(text, ""))
+}
+
+// String returns the line without its timestamp, and how often that text was written.
 func (line *LogLine) String() string {
-	text := strings.TrimSpace(timestamp.ReplaceAllString(line.Text, ""))
-	if line.Times > 1 {
-		return fmt.Sprintf("(%d times) %s", line.Times, text)
+	if n := len(line.recent); n > 0 && line.recent[n-1].Times < line.Times {
+		return fmt.Sprintf("(after %d similar lines) %s", line.Times-1, withoutTimestamp(line.Text))
 	}
-	return text
+	if line.Times > 1 {
+		return fmt.Sprintf("(%d times) %s", line.Times, withoutTimestamp(line.Text))
+	}
+	return withoutTimestamp(line.Text)
 }
 
 // logEntries returns the lines that only one of the nodes wrote.
@@ -106,14 +123,19 @@ func (r *Recorder) logEntries(nodes []string) (entries []entry) {
 		if len(r.logs.writers[line.Pattern]) > 1 || !slices.Contains(nodes, line.Node) || slices.Contains(errors, line) {
 			continue
 		}
-		e := newEntry(line.At, 0, line.Node, kindLog, line.String())
-		if pattern.IsError(line.Text) {
-			e.weight++
+		for i, each := range line.recent {
+			e := newEntry(each.At, 0, each.Node, kindLog, each.String())
+			if pattern.IsError(each.Text) {
+				e.weight += 2
+			}
+			if each.At >= r.LastCorrect {
+				e.weight += 2
+			}
+			if i < len(line.recent)-1 { // other patterns come first
+				e.weight -= 3
+			}
+			entries = append(entries, e)
 		}
-		if line.At >= r.LastCorrect {
-			e.weight++
-		}
-		entries = append(entries, e)
 	}
 	return entries
 }

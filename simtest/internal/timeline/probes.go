@@ -84,15 +84,19 @@ func (v *visit) source() string {
 		if f.Function == "" || isHelper || sim.IsSimulatorFrame(f) {
 			continue
 		}
-		file := path.Base(f.File)
-		if function, ours := modpath.Cut(f.Function); ours {
-			pkg, _, _ := strings.Cut(function, ".")
-			file = path.Join(pkg, file)
-		}
-		_, function, _ := strings.Cut(path.Base(f.Function), ".")
-		return fmt.Sprintf("%s, %s:%d", function, file, f.Line)
+		return sourceOf(f)
 	}
 	return ""
+}
+
+func sourceOf(f runtime.Frame) string {
+	file := path.Base(f.File)
+	if function, ours := modpath.Cut(f.Function); ours {
+		pkg, _, _ := strings.Cut(function, ".")
+		file = path.Join(pkg, file)
+	}
+	_, function, _ := strings.Cut(path.Base(f.Function), ".")
+	return fmt.Sprintf("%s, %s:%d", function, file, f.Line)
 }
 
 // probeEntries returns the probes of the proof's operations, of their ranges, and of the nodes. A rare

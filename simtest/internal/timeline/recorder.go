@@ -34,11 +34,20 @@ type Recorder struct {
 	visited    int // how many probes were reached since then
 	visits     []*visit
 	visitsBy   map[visitKey]*visit // looked up only
+
+	// Readable rewrites the texts of steps. Whoever calls Step must set it.
+	Readable   func(string) string
+	client     func() string
+	steps      []step
+	opOfTxn    map[string]int // looked up only
+	opOfSeries map[int]int    // looked up only
+	lastOp     map[string]int // by client, among the first begun of the history; looked up only
+	begun      int
 }
 
 // NewRecorder returns a recorder for the timeline of an anomaly.
 func NewRecorder(s Subject) *Recorder {
-	r := &Recorder{Subject: s, holders: map[role]string{}, visitsBy: map[visitKey]*visit{}, probesFrom: s.At.Add(-probeWindow)}
+	r := &Recorder{Subject: s, holders: map[role]string{}, visitsBy: map[visitKey]*visit{}, opOfTxn: map[string]int{}, opOfSeries: map[int]int{}, lastOp: map[string]int{}, probesFrom: s.At.Add(-probeWindow)}
 	if s.Stalled {
 		r.probesFrom = s.At.Add(-stallWindow)
 	}
@@ -54,7 +63,7 @@ func NewRecorder(s Subject) *Recorder {
 // Attach listens to the probes of a simulation that has not executed an event yet. client returns the
 // client for which the present event works, or "".
 func (r *Recorder) Attach(s *sim.Sim, client func() string) {
-	r.sim = s
+	r.sim, r.client = s, client
 	s.OnProbe(func(p *sim.Proc, probe env.Probe, count int64) {
 		if !r.isBeforeAnomaly() {
 			return

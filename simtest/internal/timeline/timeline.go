@@ -33,7 +33,10 @@ type Subject struct {
 	// Nodes are those that the check blames. If there are none, they follow from Ops and Message.
 	Nodes []string
 	// Ops are the operations of the proof.
-	Ops []history.Op
+	Ops     []history.Op
+	History *history.History
+	// Key is the one whose story was asked for, or "".
+	Key string
 
 	Topology nemesis.Topology
 	Faults   []nemesis.Report
@@ -50,17 +53,21 @@ const (
 	kindLog       = "log"
 	kindError     = "error"
 	kindProbe     = "probe"
+	kindStep      = "txn"
 	kindAnomaly   = "ANOMALY"
 )
 
 // quota returns how many entries of a kind the short form has. The full form has fullFactor times as many.
-func quota(kind string) int {
-	switch kind {
-	case kindOperation:
-		return 10
-	case kindProbe:
+// The steps of transactions displace the lower layers.
+func quota(kind string, hasSteps bool) int {
+	switch {
+	case kind == kindStep:
+		return 18
+	case kind == kindOperation:
+		return 20
+	case kind == kindProbe && !hasSteps:
 		return 16
-	case kindRole:
+	case kind == kindRole, hasSteps && kind != kindFault:
 		return 3
 	}
 	return 5
@@ -68,6 +75,8 @@ func quota(kind string) int {
 
 const (
 	fullFactor = 5
+	// maxShort limits the entries of the short form, besides the anomaly.
+	maxShort = 39
 	// maxTextRunes limits the text of an entry.
 	maxTextRunes = 240
 	// maxNamedNodes is how many targets of a fault fit into the column of machines.
@@ -93,42 +102,49 @@ func newEntry(at sim.Time, event uint64, where, kind, text string) entry {
 func (r *Recorder) Timeline() *report.Timeline {
 	nodes, ranges := r.involved()
 	t := &report.Timeline{Title: r.Title, Check: r.Check, Message: r.Message, Nodes: nodes}
+	steps := r.storyEntries()
+	operations := r.operationEntries(len(steps) == 0)
 	// Entries of one instant keep this order, in which causes come before their effects.
-	for _, candidates := range [][]entry{
-		r.faultEntries(nodes), r.processEntries(nodes), r.lossEntries(nodes), r.roleEntries(ranges),
-		r.logEntries(nodes), r.errorEntries(), r.probeEntries(nodes, ranges), r.operationEntries(),
-	} {
-		addBest(t, candidates)
+	kinds := [][]entry{r.faultEntries(nodes), r.processEntries(nodes), r.lossEntries(nodes), r.roleEntries(ranges),
+		r.logEntries(nodes), r.errorEntries(), r.probeEntries(nodes, ranges), steps, operations}
+	room := maxShort
+	for _, i := range []int{8, 0, 7, 1, 2, 5, 4, 3, 6} { // in this order, they get their places in the short form
+		kinds[i] = best(t, kinds[i], len(steps) > 0, &room)
+	}
+	for _, e := range slices.Concat(kinds...) {
+		t.Entries = append(t.Entries, e.TimelineEntry)
 	}
 	slices.SortStableFunc(t.Entries, func(a, b report.TimelineEntry) int { return cmp.Compare(a.At, b.At) })
-	place, message := pattern.CutPlace(r.Message)
-	t.Entries = append(t.Entries, newEntry(r.At, r.Event, place.Machine, kindAnomaly, message).TimelineEntry)
+	if place, message := pattern.CutPlace(r.Message); message != "" {
+		t.Entries = append(t.Entries, newEntry(r.At, r.Event, place.Machine, kindAnomaly, message).TimelineEntry)
+	}
 	return t
 }
 
-// addBest adds the best of the candidates of one kind, in their order.
-func addBest(t *report.Timeline, candidates []entry) {
-	best := make([]int, len(candidates))
-	for i := range best {
-		best[i] = i
+// best returns the best of the candidates of one kind, in their order. Those of the short form use up room.
+func best(t *report.Timeline, candidates []entry, hasSteps bool, room *int) (kept []entry) {
+	ranked := make([]int, len(candidates))
+	for i := range ranked {
+		ranked[i] = i
 	}
-	slices.SortFunc(best, func(i, j int) int {
+	slices.SortFunc(ranked, func(i, j int) int {
 		return cmp.Or(cmp.Compare(candidates[j].weight, candidates[i].weight), cmp.Compare(candidates[j].At, candidates[i].At), cmp.Compare(j, i))
 	})
-	var kept []int
-	for rank, i := range best {
-		short := quota(candidates[i].Kind)
+	for rank, i := range ranked {
+		short := quota(candidates[i].Kind, hasSteps)
 		if rank >= fullFactor*short {
-			t.Omitted++
-			continue
+			t.Omitted, ranked = t.Omitted+len(ranked)-rank, ranked[:rank]
+			break
 		}
-		candidates[i].Minor = rank >= short
-		kept = append(kept, i)
+		if candidates[i].Minor = candidates[i].Minor || rank >= short || *room == 0; !candidates[i].Minor {
+			*room--
+		}
 	}
-	slices.Sort(kept)
-	for _, i := range kept {
-		t.Entries = append(t.Entries, candidates[i].TimelineEntry)
+	slices.Sort(ranked)
+	for _, i := range ranked {
+		kept = append(kept, candidates[i])
 	}
+	return kept
 }
 
 // involved returns the nodes and the ranges that the anomaly involves. If it names no node, all are involved.
@@ -164,13 +180,16 @@ func (r *Recorder) involved() (nodes []string, ranges []int64) {
 	return nodes, ranges
 }
 
-// faultEntries returns each repetition of a fault that had an effect, unless it hit only other nodes.
+// faultEntries returns each repetition of a fault that had an effect, unless it hit only other nodes. Of those after
+// the anomaly, it returns the losses of data, since a lost write is dated by its acknowledgement.
 func (r *Recorder) faultEntries(nodes []string) (entries []entry) {
+	const maxFollowing = 3 // the first faults after a proof's write matter, however old they are
+	followsStart := 0
 	for _, f := range r.Faults {
 		for _, each := range f.Each() {
 			targets := each.Struck(r.Topology)
 			hitsOthers := overlap(targets, r.nodes) && !overlap(targets, nodes)
-			if each.Count == 0 || sim.Time(each.Start) > r.At || hitsOthers && each.Fault.Kind.Family() != nemesis.Network {
+			if each.Count == 0 || sim.Time(each.Start) > r.At && !each.Fault.Kind.LosesData() || hitsOthers && each.Fault.Kind.Family() != nemesis.Network {
 				continue
 			}
 			where := strings.Join(targets[:min(len(targets), maxNamedNodes)], ",")
@@ -184,10 +203,22 @@ func (r *Recorder) faultEntries(nodes []string) (entries []entry) {
 			} else if each.Fault.Kind == nemesis.HoldTask {
 				e.weight = -1
 			}
+			if e.weight >= 0 && sim.Time(each.End) >= r.proofStart() && followsStart < maxFollowing {
+				e.weight, followsStart = e.weight+2, followsStart+1
+			}
 			entries = append(entries, e)
 		}
 	}
 	return entries
+}
+
+// proofStart returns when the first operation of the proof began, or a time after all others if there is none.
+func (r *Recorder) proofStart() sim.Time {
+	start := sim.Time(history.Never)
+	for _, op := range r.Ops {
+		start = min(start, sim.Time(op.Call))
+	}
+	return start
 }
 
 // describeFault returns a fault's line without its time, and when it ended.
@@ -227,8 +258,9 @@ func (r *Recorder) lossEntries(nodes []string) (entries []entry) {
 	return entries
 }
 
-// operationEntries returns the call and the response of each operation of the proof.
-func (r *Recorder) operationEntries() (entries []entry) {
+// operationEntries returns the response and the call of each operation of the proof. The short form has the
+// calls only if withCalls is set.
+func (r *Recorder) operationEntries(withCalls bool) (entries []entry) {
 	for i := range r.Ops {
 		op := &r.Ops[i]
 		if sim.Time(op.Call) > r.At {
@@ -238,9 +270,9 @@ func (r *Recorder) operationEntries() (entries []entry) {
 			entries = append(entries, newEntry(sim.Time(op.Call), 0, op.Client, kindOperation, "calls "+op.String()))
 			continue
 		}
-		entries = append(entries,
-			newEntry(sim.Time(op.Call), 0, op.Client, kindOperation, fmt.Sprint("calls op ", op.ID)),
-			newEntry(sim.Time(op.Return), 0, op.Client, kindOperation, op.String()))
+		call := newEntry(sim.Time(op.Call), 0, op.Client, kindOperation, fmt.Sprint("calls op ", op.ID))
+		call.weight, call.Minor = -1, !withCalls
+		entries = append(entries, call, newEntry(sim.Time(op.Return), 0, op.Client, kindOperation, op.String()))
 	}
 	return entries
 }

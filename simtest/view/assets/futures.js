@@ -37,11 +37,22 @@ async function fork(change) {
   pendingForks++;
   renderFutures();
   try {
-    const future = await call("fork", { at: Math.round(time), ...change });
-    futures = [...futures, future].sort((a, b) => a.id - b.id);
+    await call("fork", { at: Math.round(time), ...change });
+    futures = await call("futures");
   } finally {
     pendingForks--;
     renderFutures();
+  }
+}
+
+// awaitEarlierForks shows the forks that were still running when the page was loaded.
+async function awaitEarlierForks() {
+  for (let earlier = 0; ; await new Promise((resolve) => setTimeout(resolve, 300))) {
+    const running = Math.max((await call("pending")) - (pendingForks - earlier), 0);
+    if (running !== earlier || !running) futures = await call("futures");
+    [pendingForks, earlier] = [pendingForks + running - earlier, running];
+    renderFutures();
+    if (!running) return;
   }
 }
 

@@ -59,7 +59,7 @@ function loadExact() {
   if (playing || exact?.key === stateKey()) return;
   exactTimer = setTimeout(async () => {
     const key = stateKey();
-    history.replaceState(null, "", "#event=" + moment.event);
+    remember();
     exactRequest = new AbortController();
     exact = { ...(await call("state", { event: moment.event, ...filter }, exactRequest.signal)), key };
     nameStateTabs();
@@ -192,10 +192,11 @@ async function start() {
   nameStateTabs();
   setUpForks();
   // Without a moment in the address, start at the first violation, or else at the first response.
-  const [, key, value] = location.hash.match(/^#(event|at)=(\d+)$/) || [], first = run.dots.find((d) => d.outcome === "ok");
-  const anomaly = !key && (run.violations.find((v) => !v.unlocated) || run.violations[0]);
-  if (anomaly) await showViolation(anomaly);
-  else await seek(key ? { [key]: Math.min(+value, key === "at" ? run.end : run.events) } : { at: first ? first.at + first.latency : 0 });
+  const anomaly = run.violations.find((v) => !v.unlocated) || run.violations[0], first = run.dots.find((d) => d.outcome === "ok");
+  if (!(await restore())) await (anomaly ? showViolation(anomaly) : seek({ at: first ? first.at + first.latency : 0 }));
+  addEventListener("popstate", restore);
+  $("story-form").onsubmit = (e) => { e.preventDefault(); select("story", $("story-of").value.trim()); };
+  awaitEarlierForks();
   setUpControls();
   setUpPrompt();
 }

@@ -102,23 +102,64 @@ function chainItems(chain) {
   return [...chain.events.map((e) => eventItem(e, () => seek({ event: e.event }))), end];
 }
 
-const showEvent = (event) => showCauses({ event }, () => []);
-const showOperation = (id) => showCauses({ operation: id }, (chain) => [make("h3", "", "Operation " + id), make("p", "", chain.operation.text)]);
+// A selection is what the panel of causes is about. It is in the address, so that a reload and Back return to it.
+let selection = "";
+const selectors = {
+  event: (event) => showCauses({ event: +event }, () => []),
+  op: (id) => showCauses({ operation: +id }, (chain) => [make("h3", "", "Operation " + id), make("p", "", chain.operation.text),
+    make("p", "", button("Its story", () => select("story", id)))]),
+  violation: (index, v = run.violations[index]) => showCauses({ event: v.event }, () => [
+    make("h3", "bad", v.check + ": " + v.summary),
+    v.unlocated ? make("p", "warn", "This check names no event. The chain below is only that of the end of the clients' work.") : "",
+    v.details ? Object.assign(make("details", "fold", make("summary", "", "Details"), make("pre", "quote", v.details)), { open: !v.operations }) : "",
+    v.contradicts ? make("p", "", button("Go to event " + v.contradicts + ", which it contradicts", () => showEvent(v.contradicts))) : "",
+    ...(v.operations || []).map((op) => operationItem(op)),
+  ]),
+  story: showStory,
+};
+
+function select(kind, subject) {
+  const next = kind + ":" + encodeURIComponent(subject);
+  if (selection && selection !== next) history.pushState(null, "", location.hash);
+  selection = next;
+  remember();
+  return selectors[kind](subject);
+}
+
+const remember = () => history.replaceState(null, "", `#event=${moment?.event || 1}` + (selection && "&show=" + selection));
+
+// restore returns to the moment and the selection in the address. It reports whether that has any.
+async function restore() {
+  const [, key, value, kind, subject] = location.hash.match(/^#(event|at)=(\d+)(?:&show=(event|op|violation|story):(.*))?$/) || [];
+  selection = kind ? kind + ":" + subject : "";
+  if (kind) await selectors[kind](decodeURIComponent(subject));
+  if (key) await seek({ [key]: Math.min(+value, key === "at" ? run.end : run.events) });
+  return Boolean(key);
+}
+
+// showStory lists what an operation has read, wrote and locked, or the last operations on a key.
+async function showStory(of) {
+  const story = await call("story", { of: String(of), before: moment?.event || run.events });
+  chainQuery = null;
+  $("subject").replaceChildren(make("h3", "", story.title));
+  $("chain").replaceChildren(...story.entries.map((e) => item(() => seek(e.event ? { event: e.event } : { at: e.at_ns }),
+    make("small", "", stamp(e.at_ns)), make("b", "", e.where), e.text, e.source ? make("code", "clamp", e.source) : "")));
+  sideTabs.select("Causes");
+}
+
+const showEvent = (event) => select("event", event);
+const showOperation = (id) => select("op", id);
+const showViolation = (v) => select("violation", run.violations.indexOf(v));
 const showMessage = (m) => showCauses({ event: m.received || m.sent }, () => [make("h3", "", `Message ${m.from} → ${m.to}`),
   make("p", "", `Sent at ${stamp(m.start)}, ` + (m.received ? "delivered after " + charts.millis((m.end - m.start) / 1e6) : "never delivered")), make("pre", "quote", m.text)]);
-const showViolation = (v) => showCauses({ event: v.event }, () => [
-  make("h3", "bad", v.check + ": " + v.summary),
-  v.unlocated ? make("p", "warn", "This check names no event. The chain below is only that of the end of the clients' work.") : "",
-  v.details ? Object.assign(make("details", "fold", make("summary", "", "Details"), make("pre", "quote", v.details)), { open: !v.operations }) : "",
-  v.contradicts ? make("p", "", button("Go to event " + v.contradicts + ", which it contradicts", () => showEvent(v.contradicts))) : "",
-  ...(v.operations || []).map((op) => operationItem(op)),
-]);
 
 function setUpPrompt() {
   const output = $("sql-output"), input = $("sql-input");
   let restart = true, prompt = "", last = "", running = null;
-  const print = (...parts) => { output.append(...parts); output.scrollTop = output.scrollHeight; };
-  $("sql-restart").onclick = () => { restart = true; output.replaceChildren(); };
+  const print = (...parts) => { output.append(...parts); output.scrollTop = output.scrollHeight; sessionStorage.setItem(transcript, output.textContent); };
+  const transcript = "sql " + futures[runID].trace;
+  output.textContent = sessionStorage.getItem(transcript) || "";
+  $("sql-restart").onclick = () => { restart = true; output.replaceChildren(); sessionStorage.removeItem(transcript); };
   $("sql-form").onsubmit = async (e) => {
     e.preventDefault();
     if (running) return running.abort();

@@ -171,6 +171,12 @@ func serve(c *output.Console, cfg live.Config, out string) (int, error) {
 	}
 	printPlaces(c.Out, s, url)
 	select {
+	case tellPage := <-s.EndRequests():
+		var verdict strings.Builder
+		console := *c
+		console.Out, console.Color = io.MultiWriter(c.Out, &verdict), false
+		c = &console
+		defer func() { tellPage(cmp.Or(verdict.String(), "The session could not be judged. Its terminal says why.")) }()
 	case <-interrupted:
 		fmt.Fprintln(c.Err, "\nfaults heal; the session is judged")
 	case <-s.Done():

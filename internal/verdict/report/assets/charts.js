@@ -8,7 +8,7 @@
 //   latency       true for a logarithmic axis of milliseconds, false for a linear one of rates
 //   legend        whether to show the values at the cursor
 //   range()       the [first, last] second that is shown without zoom
-//   bands()       the faults to shade, as {family, from, to}
+//   bands()       the faults to shade, as {family, from, to, label}
 //   marks         the violations, as {at, label, points}; circles: whether to circle their points
 const charts = (function () {
   const all = [];
@@ -40,6 +40,15 @@ const charts = (function () {
           }
           ctx.fill();
         }
+      }
+      const px = devicePixelRatio;
+      Object.assign(ctx, { globalAlpha: 1, fillStyle: color("ink"), font: `${12 * px}px system-ui, sans-serif`, textAlign: "left" });
+      let right = -Infinity, row = 0; // a label that would cover the previous one goes below it
+      for (const b of bands.filter((b) => b.label).toSorted((a, b) => a.from - b.from)) {
+        const width = Math.max(...b.label.map((line) => ctx.measureText(line).width));
+        const x = Math.min(u.valToPos(b.from, "x", true) + 4 * px, u.bbox.left + u.bbox.width - width);
+        [row, right] = [x < right ? row + 2 : 0, Math.max(right, x + width)];
+        b.label.forEach((line, i) => ctx.fillText(line, x, u.bbox.top + (16 + 14 * (row + i)) * px));
       }
     });
   }
