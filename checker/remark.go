@@ -7,8 +7,8 @@ import (
 )
 
 // A check has three things to report. Evidence of a bug is a Verdict with a Violation. The other two are
-// remarks: what it has not judged, and what is merely of interest. No check decides what a remark does to
-// the outcome. Its Topic says that, and Settle applies it.
+// remarks: an unjudged part, and plain information. No check decides the effect of a remark on the outcome.
+// Its Topic defines that, and Settle applies it.
 
 // RemarkKind is the effect of a remark on the outcome.
 type RemarkKind uint8
@@ -69,7 +69,7 @@ func (all Remarks) With(verdicts ...Verdict) Remarks {
 	return all
 }
 
-// Warnings returns the texts that are shown although they fail nothing: what was not reached, or was waived.
+// Warnings returns the texts that are shown although they fail nothing: unreached and waived topics.
 func (all Remarks) Warnings(waived Waivers) (texts []string) {
 	for _, r := range all {
 		if r.Kind == Untried {

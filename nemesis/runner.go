@@ -124,7 +124,7 @@ type endpoint struct {
 	paused      int           // faults that keep it frozen
 	slow        []int64       // factors in force
 	longestBusy time.Duration // under them
-	gone        bool          // its disk is lost and nobody replaces it
+	gone        bool          // its disk is lost and is never replaced
 	spare       bool          // it has not joined yet
 	leaving     bool          // it was asked to decommission
 	clock       int           // clock faults in force that end of themselves

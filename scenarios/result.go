@@ -38,7 +38,7 @@ type Result struct {
 	Probes      []harness.ProbeCount // those of all rooms, by name
 	Unknown     []string             // knobs that were set and that no node read
 	Findings    []sim.Finding
-	Survey      *survey.Survey // where copies and leases were; nil if nobody looked
+	Survey      *survey.Survey // where copies and leases were; nil without a survey
 	Recoveries  []report.Recovery
 	Movements   []invariants.Movement // what queues of stores decided
 	RangeEvents []checker.Count       // that happened to ranges, by kind

@@ -10,7 +10,7 @@ import (
 	"simulacrum/db/storage"
 )
 
-// epochs has the last committed liveness record of each node.
+// epochs stores the last committed liveness record of each node.
 type epochs struct {
 	nodes map[kv.NodeID]liveness.Record // looked up only
 }

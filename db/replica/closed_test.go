@@ -32,7 +32,7 @@ func (d *desk) SendMessage(m Message) { d.said = append(d.said, &m) }
 
 func wall(ns int64) hlc.Timestamp { return hlc.Timestamp{Wall: ns} }
 
-// holding returns a leaseholder that is supported until 2000. It is 1000, and what is 100 old may be closed.
+// holding returns a leaseholder that is supported until 2000. The time is 1000, and the closed lag is 100.
 func holding() (*Replica, *desk) {
 	d := &desk{now: 1000}
 	r := &Replica{rangeID: 7, cfg: &Config{Env: d, Host: d, Clock: hlc.NewClock(d, 50), Tunables: &Tunables{ClosedLag: 100}}}

@@ -135,7 +135,7 @@ func (r *Replica) freeFollowers() {
 }
 
 // onlyFrees reports whether a request for votes comes from freeFollowers. It names no log, since its sender
-// is no candidate for whom a rival should withdraw.
+// is not a real candidate, and no rival should withdraw for it.
 func onlyFrees(m *raftpb.Message) bool { return m.LogTerm == 0 }
 
 // silentElections is after how many times the time in which others would have elected a

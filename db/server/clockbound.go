@@ -69,7 +69,7 @@ func (s *Server) moveClockBound(t env.Task, extra time.Duration) error {
 	bound := s.clock.NextBound(env.Duration(s.env, knobClockBound) + extra).Forward(s.clockBound)
 	var b storage.Batch
 	b.Put(clockBoundKey, bound.Encode(nil))
-	// One disk is enough, because a start reads all of them. The bound counts even if nobody waits for it any more.
+	// One disk is enough, because a start reads all of them. The bound counts even if the caller has stopped waiting.
 	var synced env.Promise[struct{}]
 	s.commitToAll(&b, func() {
 		s.clockBound = s.clockBound.Forward(bound)

@@ -39,7 +39,7 @@ func (w *world) isolate(id kv.NodeID) {
 // holds its own then.
 func (w *world) untilTakenOver() (next kv.Lease) {
 	w.tb.Helper()
-	w.until(time.Minute, "nobody takes the lease", func() bool {
+	w.until(time.Minute, "no node takes the lease", func() bool {
 		for _, n := range w.nodes[1:replicas] {
 			if n.server != nil && n.server.Replica(2).HoldsLease() {
 				next = n.server.Replica(2).State().Lease

@@ -151,7 +151,7 @@ func (s *server) fork(_ context.Context, parent *session, q forkQuery) (future, 
 	defer s.pending.Add(-1)
 	s.processors <- struct{}{}
 	defer func() { <-s.processors }()
-	f, err := parent.rec.executeFork(request, setup) // it goes on if the page is loaded again
+	f, err := parent.rec.executeFork(request, setup) // it continues if the page is loaded again
 	if err != nil {
 		return f, err
 	}

@@ -6,7 +6,7 @@
 //	send a heartbeat to each peer  ---------------->  extend the promise to A
 //	                               <----------------  (in B's next round) epoch, until
 //
-// A promise lasts until a time on the supporter's clock. Once that has passed, its epoch is over for good,
+// A promise lasts until a time on the supporter's clock. Once that has passed, its epoch has ended permanently,
 // and a later promise has a higher one. So two promises of one epoch show that support never lapsed
 // between them. Epochs are not stored. A restarted store begins new ones, and takes no part in elections
 // until its clock has passed the stored bound.

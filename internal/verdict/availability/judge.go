@@ -109,7 +109,7 @@ func (m *Model) deadline(o Outage, allowed []Period, delayOf func(*instant, Rout
 	}
 	var age, unexplained time.Duration
 	for i, part := range o.Parts {
-		if i > 0 && time.Duration(part.From-o.Parts[i-1].To) > bound { // nobody asked, so service may have been back
+		if i > 0 && time.Duration(part.From-o.Parts[i-1].To) > bound { // no client asked, so service may have been back
 			age, unexplained = 0, 0
 		}
 		for _, x := range m.during(periodOf(part)) {

@@ -37,7 +37,7 @@ type Unit struct {
 	isShare bool
 }
 
-// kind is what is known of all requests of one kind.
+// kind holds the statistics of all requests of one kind.
 type kind struct {
 	longest   []int64 // the longest wait of each success
 	successes int64

@@ -37,7 +37,7 @@ func New(emit func(report.TxnStep)) *Narrator {
 }
 
 // Follow returns an observer that relates the attempts of a new transaction to its client, and calls next. The
-// leaseholder cannot tell: it often evaluates a request in the work of another client that has released a lock.
+// leaseholder cannot do that: it often evaluates a request in the work of another client that has released a lock.
 func (n *Narrator) Follow(next kvclient.AttemptObserver) kvclient.AttemptObserver {
 	n.begun++
 	n.emit(report.TxnStep{Kind: report.StepBegin, Series: n.begun})

@@ -26,8 +26,8 @@ const (
 	maxWarnings   = 3
 )
 
-// reportSummary prints the failed checks with their explanations, and then a table: what was run, which
-// failures it met, what held, and what was not tested.
+// reportSummary prints the failed checks with their explanations, and then a table of the workload,
+// the faults, the guarantees that held, and the untested ones.
 func (c *Console) reportSummary(w io.Writer, q run.Request, r *run.Result) {
 	reportBreakdown(w, r)
 	if failed := failedVerdicts(r); len(failed) > 0 {

@@ -35,7 +35,7 @@ type Recorder struct {
 	visits     []*visit
 	visitsBy   map[visitKey]*visit // looked up only
 
-	// Readable rewrites the texts of steps. Whoever calls Step must set it.
+	// Readable rewrites the texts of steps. A caller of Step must set it.
 	Readable   func(string) string
 	client     func() string
 	steps      []step

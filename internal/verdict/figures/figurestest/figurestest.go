@@ -323,7 +323,7 @@ func quantile(values []int64, percent int) int64 {
 	return 0
 }
 
-// outagesOf counts the waiting clients anew between each two moments at which anything changes.
+// outagesOf counts the waiting clients again between each two moments at which anything changes.
 func outagesOf(waits []wait, interval int64) (all []span) {
 	var moments []int64
 	answers := map[int64]int64{}
