@@ -122,14 +122,19 @@ func (r *Replica) campaign() {
 // freeFollowers lets the other voters know that r no longer leads, if it may have. They may still hear and
 // support its store although it hears none of them. It repeats that once in each election time-out.
 func (r *Replica) freeFollowers() {
-	e := &r.election
-	if r.hard.Vote != uint64(r.self.ReplicaID) || r.ticks < e.freeAgain {
+	e, st := &r.election, r.rn.BasicStatus()
+	if mayHaveLed := e.hasLed || st.Vote == uint64(r.self.ReplicaID); !mayHaveLed || r.ticks < e.freeAgain {
 		return
 	}
 	e.freeAgain = r.ticks + r.cfg.Tunables.ElectionTicks
+	// The message frees the bindings of all lower terms, however late it arrives. A candidate may still win its term.
+	term := st.Term + 1
+	if st.RaftState == raft.StateCandidate || st.RaftState == raft.StateLeader {
+		term = st.Term
+	}
 	for _, d := range r.state.Desc.Replicas {
 		if d.ReplicaID != r.self.ReplicaID {
-			r.address(&raftpb.Message{Type: raftpb.MsgPreVote, From: uint64(r.self.ReplicaID), To: uint64(d.ReplicaID), Term: r.term + 1})
+			r.address(&raftpb.Message{Type: raftpb.MsgPreVote, From: uint64(r.self.ReplicaID), To: uint64(d.ReplicaID), Term: term})
 		}
 	}
 }

@@ -20,9 +20,12 @@ func (r *Replica) noteRival(m *raftpb.Message) {
 	isVote := m.Type == raftpb.MsgVote
 	switch {
 	case st.RaftState == raft.StatePreCandidate && !isVote && m.Term > st.Term && !r.outranks(m):
-		// Messages keep their order, so the rival's request arrives before its grant.
-		r.election.withdrawn = true
-		r.cfg.Env.Probe(rules.CampaignWithdrawn)
+		// Messages keep their order, so the rival's request arrives before its grant. A rival that has not
+		// won after one withdrawal may be unable to, although r could.
+		if e := &r.election; !e.hasWithdrawn {
+			e.withdrawn, e.hasWithdrawn = true, true
+			r.cfg.Env.Probe(rules.CampaignWithdrawn)
+		}
 	case st.RaftState == raft.StateCandidate && isVote && m.Term == st.Term && r.outranks(m):
 		// With five voters, both can pass the pre-vote before they hear of each other. Unless one
 		// of them wins, the higher one tries again early.

@@ -151,6 +151,25 @@ func TestLeaderThatResignsStopsAndOutwaitsItsReads(t *testing.T) {
 	}
 }
 
+// The call lets n3 campaign at once, although it may have served reads up to its promises before its restart.
+func TestCalledSuccessorOutwaitsItsLastIncarnation(t *testing.T) {
+	w := newWorld(t, map[string]int64{loudKnob: 1, "lease.duration": int64(8 * time.Second), "clock.bound": int64(time.Second)}, nil)
+	w.run(5 * time.Second)
+	w.node(3).kill()
+	w.node(3).boot()
+	w.until(time.Minute, "n3 does not start", func() bool { return w.node(3).server != nil && w.node(3).server.Replica(2) != nil })
+	w.run(500 * time.Millisecond)
+	r := w.node(1).server.Replica(2)
+	w.node(1).proc.Go("resign", func(env.Task) {
+		to, _ := r.Desc().Replica(3)
+		r.Resign(to)
+	})
+	next := w.untilTakenOver()
+	if inherited := w.node(3).server.Store().Support().Inherited(); next.Replica.NodeID != 3 || !inherited.Less(next.Start) {
+		t.Errorf("n3 may have served until %s, and the next lease is %s", inherited, next)
+	}
+}
+
 func TestRightSideOfSplitOutlastsFutureReads(t *testing.T) {
 	w := newFailoverWorld(t)
 	w.run(5 * time.Second)

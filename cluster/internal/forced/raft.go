@@ -1,6 +1,7 @@
 package forced
 
 import (
+	"cmp"
 	"slices"
 
 	"go.etcd.io/raft/v3/raftpb"
@@ -32,8 +33,8 @@ type missedChange struct {
 	until int    // the tick at which the replica stops waiting for a snapshot
 	// request asks the leader for a snapshot. It is sent again until one contains the entry.
 	request *replica.Message
-	// hasResigned is set once the replica, as the leader, has begun to hand over.
-	hasResigned bool
+	// handOverBy is the tick until which the replica, as the leader, may try to hand over. It is 0 before it begins.
+	handOverBy int
 }
 
 // snapshotRequestsPerTick keeps the time without a quorum short if a second replica fails.
@@ -69,9 +70,10 @@ func (x *raftInterceptor) Receive(m *replica.Message) (deliver bool) {
 		}
 		// The proposer misses its own change only if another leader commits it.
 		// It cannot hand over before its reads are in the past, so the time for the snapshot starts again,
-		// but only once: a leader that cannot hand over would drop acknowledgements for ever.
-		if !x.missed.hasResigned {
-			x.missed.hasResigned, x.missed.until = true, x.replica.Ticks()+x.replica.Config().Tunables.ElectionTicks/2
+		// but not for long: a leader that cannot hand over would drop acknowledgements for ever.
+		now, election := x.replica.Ticks(), x.replica.Config().Tunables.ElectionTicks
+		if x.missed.handOverBy = cmp.Or(x.missed.handOverBy, now+election); now < x.missed.handOverBy {
+			x.missed.until = now + election/2
 		}
 		x.replica.Resign(m.From)
 		return false
