@@ -100,7 +100,7 @@ func (o *Outcome) page(q run.Request, out *run.Result) *report.Report {
 	o.addCauses(page, q, out)
 	addTopology(page, o.Topology, out.RoundTrips)
 	for _, p := range o.Probes {
-		if p.Count > 0 || !out.TestsApplication() {
+		if !out.TestsApplication() { // it does not aim to reach the database's probes
 			page.Probes = append(page.Probes, report.Probe{Name: string(p.Probe), Count: p.Count})
 		}
 	}

@@ -160,7 +160,9 @@ func (f *Finding) Distinct() (all []*Finding) {
 		c := &f.Consequences[i]
 		isView := slices.Contains(f.Aliases, c.Name) && c.Subject == ""
 		if c.isOfHistory() {
-			isView = guarantee.IsUnspecific(c.Kind) && f.isOfHistory()
+			// The read that shows a lost write is itself stale.
+			isSameRead := f.Kind == checker.LostWrite && c.Kind == checker.StaleRead && c.At == f.At
+			isView = isSameRead || guarantee.IsUnspecific(c.Kind) && f.isOfHistory()
 		}
 		if !isView {
 			all = append(all, c)

@@ -20,6 +20,8 @@ func TestKnownFindingExcusesOnlyItself(t *testing.T) {
 		{"Stale read", []Verdict{violation("register", stale)}, false},
 		{"Stale read", []Verdict{violation("register", stale, invented)}, true},
 		{"Stale read", []Verdict{violation("register", stale), violation("set", invented)}, true},
+		{"Lost write", []Verdict{violation("register", checker.Anomaly{Kind: checker.LostWrite, At: 1}, stale)}, false},
+		{"Lost write", []Verdict{violation("register", checker.Anomaly{Kind: checker.LostWrite, At: 1}, checker.Anomaly{Kind: checker.StaleRead, At: 2})}, true},
 		{"sum = 0", []Verdict{violation("always", checker.Anomaly{At: 1, Subject: "sum = 0"})}, false},
 		{"sum = 0", []Verdict{violation("always", checker.Anomaly{At: 1, Subject: "sum = 0"}, checker.Anomaly{At: 2, Subject: "sum = 1"})}, true},
 	} {

@@ -94,12 +94,12 @@ func TestLostUpdatesOnARealServer(t *testing.T) {
 	for _, c := range cases[:soak.Size(4, len(cases))] {
 		for _, script := range []string{c.lost, c.sound} {
 			v := overlap(t, template, pause, strings.Split("BEGIN; "+script+"; COMMIT", "; "))
-			want := "0 not judged"
+			want := "no failing pattern"
 			switch {
 			case script == c.lost:
 				want = "lost update: "
 			case strings.Contains(script, "MERGE"): // the parser lacks it, so its assignment is unknown
-				want = "no failing pattern, 0 accepted, 1 not judged"
+				want = "1 race may be harmful, which this check cannot decide"
 			}
 			if !strings.Contains(v.Summary, want) {
 				t.Errorf("%s: got %q, want %q", script, v.Summary, want)

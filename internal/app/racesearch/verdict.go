@@ -39,7 +39,7 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, goals []runs.EventCount) {
 	s.analyze()
 	config := &s.config
 	v = checker.Verdict{Check: Check, Valid: checker.OK}
-	var accepted, unjudged, tolerated int
+	var accepted, tolerated int
 	var doubtful []*race.Pattern
 	for _, p := range s.patterns {
 		switch {
@@ -48,7 +48,6 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, goals []runs.EventCount) {
 		case config.fails(p):
 			addViolation(&v, p)
 		case p.Kind == race.Unjudged:
-			unjudged++
 			doubtful = append(doubtful, p)
 			v.Remarks.Add(s.topicOf(p), p.Name+" ("+p.WhyUnjudged()+")")
 		default:
@@ -91,12 +90,14 @@ func (s *Search) Judge(cut bool) (v checker.Verdict, goals []runs.EventCount) {
 	}
 	v.Counts = []checker.Count{{Name: "holds", N: int64(holds)}, {Name: "contended holds", N: int64(contended)}, {Name: "overtaken holds", N: int64(overtaken)}}
 	if v.Valid == checker.OK {
-		v.Summary = fmt.Sprintf("no failing pattern, %d accepted, %d not judged and %d others; %s, of which %d met another connection; "+
-			"exempt are races inside one function call", accepted, unjudged, tolerated, checker.Plural(holds, "hold"), contended)
+		v.Summary = fmt.Sprintf("no failing pattern, %d accepted and %d that are harmless; %s, of which %d met another connection; "+
+			"exempt are races inside one function call", accepted, tolerated, checker.Plural(holds, "hold"), contended)
 		v.Unjudged = len(s.schedulers) > 0 && contended == 0
 		if v.Unjudged && config.Search && !cut {
 			v.Valid, v.Unjudged = checker.Vacuous, false
 			v.Summary = fmt.Sprintf("none of %s met another connection: the search needs concurrent requests of several statements, before \"to\" in [faults]", checker.Plural(holds, "hold"))
+		} else if len(doubtful) > 0 { // its remarks make the run unknown, unless they are waived
+			v.Unjudged, v.Summary = true, fmt.Sprintf("%s may be harmful, which this check cannot decide; the first is %s", checker.Plural(len(doubtful), "race"), doubtful[0].Name)
 		} else if !v.Unjudged && !s.couldRace() {
 			v.Unjudged, v.Summary = true, noSharedRows
 		}

@@ -64,14 +64,18 @@ func (r *Report) availability() (rows []availabilityRow) {
 	return rows
 }
 
-// longestWait returns the longest wait that overlaps a fault, or "" if no request does.
-func (r *Report) longestWait(spells ...Spell) string {
+// impactOf returns the longest outage and the longest wait that overlap a fault. Each is "" if there is none.
+func (r *Report) impactOf(spells ...Spell) (outage, wait string) {
 	var periods []checker.Window
 	for _, s := range spells {
 		periods = append(periods, checker.Window{From: s.Start, To: s.End})
 	}
-	if x := r.figures().During(periods...); x.Requests > 0 {
-		return figures.Seconds(x.LongestWait)
+	x := r.figures().During(periods...)
+	if x.LongestOutage > 0 {
+		outage = figures.Seconds(x.LongestOutage)
 	}
-	return ""
+	if x.Requests > 0 {
+		wait = figures.Seconds(x.LongestWait)
+	}
+	return outage, wait
 }

@@ -87,7 +87,7 @@ func (r *Report) series() series {
 			b := band{Family: familyOf(f.Family), From: seconds(x.Start), To: seconds(end)}
 			if len(s.Bands) < maxLabels {
 				b.Label = []string{f.shortName()}
-				if wait := r.longestWait(x); wait != "" {
+				if _, wait := r.impactOf(x); wait != "" {
 					b.Label = append(b.Label, "longest wait "+wait)
 				}
 			}

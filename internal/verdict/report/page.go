@@ -100,7 +100,7 @@ type detail struct {
 
 type faultRow struct {
 	Fault
-	Class, From, To, Lasted, On, Wait string
+	Class, From, To, Lasted, On, Outage, Wait string
 }
 
 type region struct {
@@ -403,7 +403,9 @@ func thousands(n int) string {
 func (p *page) faults(r *Report) {
 	used := map[string]bool{}
 	for _, f := range r.Faults {
-		row := faultRow{Fault: f, Class: familyOf(f.Family), From: "never", To: "–", Lasted: "–", On: "–", Wait: cmp.Or(r.longestWait(f.Spells...), "–")}
+		row := faultRow{Fault: f, Class: familyOf(f.Family), From: "never", To: "–", Lasted: "–", On: "–"}
+		outage, wait := r.impactOf(f.Spells...)
+		row.Outage, row.Wait = cmp.Or(outage, "–"), cmp.Or(wait, "–")
 		if n := len(f.Spells); n > 0 {
 			row.From, row.To, row.On = moment(f.Spells[0].Start), moment(f.Spells[n-1].End), f.on()
 			if f.Spells[n-1].End == history.Never {

@@ -152,7 +152,7 @@ func faultsText(faults []run.FaultCount) string {
 		text += ": " + strings.Join(list, ", ")
 	}
 	if idle := len(faults) - injected; idle > 0 {
-		text += fmt.Sprintf("; %d without effect", idle)
+		text += fmt.Sprintf("; %d more without effect", idle)
 	}
 	return limitLines(wrap(text), 2)
 }
