@@ -57,19 +57,27 @@ func (s PlanShape) DrawExtended(rng *rand.Rand, b Bounds) (*Plan, time.Duration)
 	return s.draw(rng, b, stormEnd), b.To
 }
 
-func (s PlanShape) draw(rng *rand.Rand, b Bounds, stormEnd time.Duration) *Plan {
-	g := newCatalogue(rng, b)
+// draw draws plans until one has a fault of each family in b.Always. It gives up if the bounds seem to allow none.
+func (s PlanShape) draw(rng *rand.Rand, b Bounds, stormEnd time.Duration) (plan *Plan) {
+	const maxDraws = 50
 	if b.To <= b.From || len(b.Model.Topology.Nodes) == 0 {
-		return g.plan
+		return newCatalogue(rng, b).plan
 	}
-	var plan *Plan
-	switch s {
-	case Storm:
-		plan = storm{&swarm{catalogue: *g}}.draw()
-	case OneAtATime:
-		plan = oneAtATime{g}.draw()
-	case Lasting:
-		plan = lasting{g, stormEnd}.draw()
+	isLacking := func(family Family) bool {
+		return !slices.ContainsFunc(plan.Faults, func(f Fault) bool { return f.Kind.Family() == family && f.At.Probe == "" })
+	}
+	for range maxDraws {
+		switch g := newCatalogue(rng, b); s {
+		case Storm:
+			plan = storm{&swarm{catalogue: *g}}.draw()
+		case OneAtATime:
+			plan = oneAtATime{g}.draw()
+		case Lasting:
+			plan = lasting{g, stormEnd}.draw()
+		}
+		if !slices.ContainsFunc(b.Always, isLacking) {
+			break
+		}
 	}
 	plan.Sort()
 	return plan
@@ -141,13 +149,17 @@ func (s lasting) draw() *Plan {
 		}
 	}
 	g := newCatalogue(s.Rand, whole)
-	durable := slices.DeleteFunc(g.singleKinds(), func(k Kind) bool { return k.isMomentary() || k.Family() == Clock })
 	// These begin at the instant at which the storm heals, so the majority must recover from it
 	// without the others.
 	for range 1 + g.IntN(3) {
-		g.addSurvivable(durable, s.stormEnd, s.To-s.stormEnd)
+		g.addSurvivable(g.durableKinds(), s.stormEnd, s.To-s.stormEnd)
 	}
 	return g.plan
+}
+
+// durableKinds returns those of singleKinds that can stay in force for a whole window.
+func (g *catalogue) durableKinds() []Kind {
+	return slices.DeleteFunc(g.singleKinds(), func(k Kind) bool { return k.isMomentary() || k.Family() == Clock })
 }
 
 // singleKinds returns the allowed kinds that need no trigger, each as often as its weight. Those that

@@ -13,6 +13,7 @@ type Bounds struct {
 	From, To time.Duration // the fault window: none begins or lasts outside of it
 	Families []Family      // those that may be on
 	Kinds    []Kind        // of those families, the only kinds that are drawn; nil: all
+	Always   []Family      // of those families, the ones of which each plan has a fault
 	Strength int           // how many and how hard, from 1 (few) to 5 (many)
 
 	// MaxDown is how many nodes process, power and disk faults may take out at one

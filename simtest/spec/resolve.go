@@ -143,6 +143,7 @@ func (r *Resolved) CompleteBounds(b nemesis.Bounds) nemesis.Bounds {
 	b.StrictFrom = f.StrictFrom
 	b.Families = f.ParsedFamilies()
 	b.Kinds, _ = f.parsedKinds()
+	b.Always = slices.DeleteFunc(f.ParsedFamilies(), func(family nemesis.Family) bool { return !slices.Contains(f.Always, family.String()) })
 	return b
 }
 
@@ -193,7 +194,7 @@ func (r *Resolved) Pin(base network.Config) *Scenario {
 	s := r.Scenario.Clone()
 	s.Seed, s.Origin = r.Seed, nil
 	s.bindOriginal(r.Plan)
-	s.Faults.Families, s.Faults.Kinds, s.Faults.Races, s.Faults.Plan = []string{}, nil, 0, PlanLines(r.Plan)
+	s.Faults.Families, s.Faults.Kinds, s.Faults.Always, s.Faults.Races, s.Faults.Plan = []string{}, nil, nil, 0, PlanLines(r.Plan)
 	s.Faults.Storm, s.Faults.Shape, s.Faults.MarksDrawn = false, "", true
 	s.Clocks.Offsets = nil
 	for _, d := range r.Offsets {

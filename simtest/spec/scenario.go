@@ -116,6 +116,8 @@ type Faults struct {
 	Expect string `toml:"expect" effect:"limit"`
 	// Kinds restricts what a seed draws from its families to these kinds of faults; empty: all.
 	Kinds []string `toml:"kinds,omitempty" effect:"draw"`
+	// Always names those of Families of which each seed draws a fault at a fixed time.
+	Always []string `toml:"always,omitempty" effect:"draw"`
 	// Shape is "storm", "one-at-a-time" or "lasting"; "": each seed draws one that fits the window.
 	Shape string `toml:"shape,omitempty" effect:"draw"`
 	// StrictFrom makes drawn faults at probes wait for From too. They then spare the first start.

@@ -139,6 +139,11 @@ func (s *Scenario) validateFaults() (toml.Key, error) {
 	if _, err := f.parsedKinds(); err != nil {
 		return toml.Key{"faults", "kinds"}, err
 	}
+	for _, name := range f.Always {
+		if len(f.Families) > 0 && !slices.Contains(f.Families, name) {
+			return toml.Key{"faults", "always"}, fmt.Errorf("always names %q, which is not among families: add it there, or remove it here", name)
+		}
+	}
 	switch {
 	case f.Strength < 1 || f.Strength > maxStrength:
 		return toml.Key{"faults", "strength"}, fmt.Errorf("strength = %d: use 1 (few faults) to 5 (many)", f.Strength)

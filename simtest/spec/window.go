@@ -172,7 +172,7 @@ func (s *Scenario) SetPlan(text string) error {
 	if s.Faults.To == 0 && atProbe { // a probe can trigger a fault only inside the window
 		s.Faults.To = s.Duration / 2
 	}
-	s.Faults.Families, s.Faults.Kinds, s.Faults.Races, s.Faults.Storm = []string{}, nil, 0, false
+	s.Faults.Families, s.Faults.Kinds, s.Faults.Always, s.Faults.Races, s.Faults.Storm = []string{}, nil, nil, 0, false
 	s.Faults.Shape = ""
 	var mayBeCut []string
 	for _, f := range own.Faults {

@@ -2,6 +2,7 @@ package sql
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 
 	"simulacrum/checker"
@@ -30,6 +31,7 @@ const (
 	spreadGroups   = 8
 	spreadAmount   = 100
 	minLoadBatch   = 15
+	largeOneIn     = 4 // of the queries with known results
 )
 
 // knownAnswers is the name of the check.
@@ -115,6 +117,24 @@ func knownQueries() []repro.KnownAnswer {
 	}
 }
 
+// largeQuery returns a query with a known result. It either joins up to 12 copies of the accounts, or pads rows at
+// their nodes, so that some megabytes cross the network in many small rows or in a few large ones.
+func largeQuery(rng *rand.Rand) repro.KnownAnswer {
+	if rng.IntN(2) == 0 {
+		tables, from := 2+rng.IntN(11), "accounts AS t0"
+		for i := 1; i < tables; i++ {
+			from += fmt.Sprintf(" %s accounts AS t%d ON t%[2]d.id = t%d.id", []string{"JOIN", "JOIN", "LEFT JOIN"}[rng.IntN(3)], i, rng.IntN(i))
+		}
+		return repro.KnownAnswer{SQL: fmt.Sprintf("SELECT count(*), sum(t%d.amount) FROM %s", tables-1, from),
+			Lines: []string{fmt.Sprintf("%d | %d", spreadAccounts, spreadAccounts*spreadAmount)}}
+	}
+	rows := []int{spreadAccounts, 30, 6}[rng.IntN(3)]
+	padding := (256 << 10 << rng.IntN(5)) / rows
+	padded := fmt.Sprintf("SELECT id, repeat('x', %d + id) AS pad FROM accounts WHERE id %% %d = 0 ORDER BY pad LIMIT %d", padding, spreadAccounts/rows, rows)
+	return repro.KnownAnswer{SQL: "SELECT count(DISTINCT id), sum(length(pad) - id) FROM (" + padded + ") AS padded",
+		Lines: []string{fmt.Sprintf("%d | %d", rows, rows*padding)}}
+}
+
 // Once runs a transfer, a query with a known result, both, or a step of random. While one client
 // creates the first generated schema, the others use only the accounts.
 func (w *spread) Once(t env.Task, c *driver.Client) driver.Outcome {
@@ -127,6 +147,9 @@ func (w *spread) Once(t env.Task, c *driver.Client) driver.Outcome {
 	q := all[c.Rand.IntN(len(all))]
 	if what == 3 {
 		return w.random.Once(t, c)
+	}
+	if c.Rand.IntN(largeOneIn) == 0 {
+		q = largeQuery(c.Rand)
 	}
 	o := driver.TxnOptions{Name: "accounts", Priority: w.DrawPriority(c)}
 	var got []string
