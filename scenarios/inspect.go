@@ -24,7 +24,7 @@ func (x *run) Inspect(node int) string { return nodestate.DescribeStores(x.clust
 
 // DescribeWaits implements harness.Deployment.
 func (x *run) DescribeWaits(op *history.Op) []string {
-	if x.Scenario.speaksSQL() { // the keys of its history are not stored keys
+	if x.Scenario.SpeaksSQL() { // the keys of its history are not stored keys
 		op = nil
 	}
 	return nodestate.DescribeWaits(x.cluster, op)

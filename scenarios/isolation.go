@@ -63,7 +63,7 @@ func (s *Scenario) runsUserSQL() bool {
 func (s *Scenario) validateIsolation() (toml.Key, error) {
 	// The clients of a replay in steps take turns, and the workload waits judges no results.
 	anyLevel := s.runsUserSQL() || s.Workload.Replay.Steps || s.Workload.Name == "waits"
-	if s.Level() != "" && !anyLevel && !(s.Isolation == Serializable && s.speaksSQL()) {
+	if s.Level() != "" && !anyLevel && !(s.Isolation == Serializable && s.SpeaksSQL()) {
 		return toml.Key{"isolation"}, fmt.Errorf("the workload %q does not support the level %q: idle and pgbench take any, and other SQL workloads serializable", s.Workload.Name, s.Isolation)
 	}
 	return toml.Key{"isolation"}, CheckIsolation(s.Isolation)

@@ -109,7 +109,7 @@ func (r *Resolved) simulatedChecks() []string {
 		name   string
 		wanted bool
 	}{
-		{"schema", s.speaksSQL()}, {"placement", r.Placement > 0},
+		{"schema", s.SpeaksSQL()}, {"placement", r.Placement > 0},
 		{"programs", s.Workload.Pgbench != nil}, {"races", s.tracksRaces()},
 	} {
 		if check.wanted {
@@ -127,7 +127,7 @@ func (x *run) buildReal() (err error) {
 	x.keep(&cfg)
 	x.real, err = realnodes.Start(x.opt.hosts, realnodes.Config{
 		Sim: x.sim, Plan: x.Plan, Knobs: x.Knobs, OneCore: x.Scenario.Hardware.IsShared(),
-		SQL: x.Scenario.speaksSQL(), CheckCommands: x.Scenario.Checks.Invariants, Record: x.record,
+		SQL: x.Scenario.SpeaksSQL(), CheckCommands: x.Scenario.Checks.Invariants, Record: x.record,
 	}, &cfg)
 	if err != nil {
 		return err

@@ -213,7 +213,7 @@ func (s *Scenario) drawKnob(rng *rand.Rand, k *env.Knob) int64 {
 			return k.Default
 		}
 	case client.ProtocolKnob:
-		if !s.speaksSQL() {
+		if !s.SpeaksSQL() {
 			return k.Default
 		}
 		return int64([]client.Protocol{client.Native, client.Native, client.PostgresSimple, client.PostgresExtended}[rng.IntN(4)])
@@ -236,7 +236,7 @@ func (s *Scenario) drawKnob(rng *rand.Rand, k *env.Knob) int64 {
 		}
 	case "txn.resolve.batch", "txn.recovery.batch":
 		// Key-value workloads have a few locks per transaction, so only tiny batches fan out.
-		if !s.speaksSQL() && rng.IntN(3) == 0 {
+		if !s.SpeaksSQL() && rng.IntN(3) == 0 {
 			return 1 + rng.Int64N(2)
 		}
 	case "allocator.interval", "consistency.interval", "replicagc.interval":
@@ -312,7 +312,7 @@ func (r *Resolved) bounds(m nemesis.Model, probes []env.Probe) nemesis.Bounds {
 	// The full grace period would leave room for hardly one fault that takes a quorum. For drawing,
 	// half a lease between two such faults is enough.
 	m.Grace = r.Election + r.Lease/2
-	if !r.Scenario.speaksSQL() && r.Scenario.Application == nil { // then these are never reached
+	if !r.Scenario.SpeaksSQL() && r.Scenario.Application == nil { // then these are never reached
 		probes = slices.DeleteFunc(slices.Clone(probes), func(p env.Probe) bool { return slices.Contains(conn.Probes(), p) })
 	}
 	finalization := slices.DeleteFunc(server.UpgradeProbes(), func(p env.Probe) bool { return !slices.Contains(probes, p) })

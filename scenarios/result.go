@@ -231,7 +231,7 @@ func (x *run) judge(r *Result) []checker.Verdict {
 		all = append(all, x.survey.Placement(x.Placement))
 	}
 	all = append(all, x.availabilityVerdicts(r)...)
-	r.outcome.Suspects = x.outages.Suspects
+	r.outcome.Suspects, r.outcome.Excused = x.outages.Suspects, x.outages.Excused.Window
 	if x.programs != nil {
 		idle := len(r.History.Ops) == 0
 		if all = append(all, x.judgePrograms(r)); idle {

@@ -232,8 +232,8 @@ func (s *Scenario) OneRegion(nodes int) *Scenario {
 	return &one
 }
 
-// speaksSQL reports whether clients speak SQL.
-func (s *Scenario) speaksSQL() bool { return s.Workload.SQL || Workloads().SpeaksSQL(s.Workload.Name) }
+// SpeaksSQL reports whether clients speak SQL.
+func (s *Scenario) SpeaksSQL() bool { return s.Workload.SQL || Workloads().SpeaksSQL(s.Workload.Name) }
 
 // judgesPrograms reports whether the scenario's own clients need the check programs.
 func (s *Scenario) judgesPrograms() bool {

@@ -114,6 +114,9 @@ func (o *Outcome) recordWindow(subjects []*subject, from, to uint64) error {
 			if n, ok := r.Deployment.(Narrator); ok {
 				listener.Readable = n.Narrate(listener.Step)
 			}
+			if o.Setup.NarrateChanges != nil {
+				o.Setup.NarrateChanges(r, listener.Step)
+			}
 		}
 		var end sim.Time
 		r.AfterEvent = func() bool {

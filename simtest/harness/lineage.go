@@ -44,7 +44,7 @@ func PrepareLineage(system System, s *spec.Scenario, q run.Request) (*Setup, err
 	return system.Prepare(setup.Mutated(l), q)
 }
 
-// Mutated returns the run as a pinned scenario with the mutations and aims of a search. A mutation
+// Mutated returns the run as a pinned scenario with the mutations, aims and strikes of a search. A mutation
 // forks the run before its moment, so that it differs from its parent even if no new fault fires, and
 // replaces some of the faults after the fork.
 func (s *Setup) Mutated(l *run.Lineage) *spec.Scenario {
@@ -83,5 +83,14 @@ func (s *Setup) Mutated(l *run.Lineage) *spec.Scenario {
 		plan = nemesis.AimRaces(rand.New(rand.NewPCG(aim.Seed, 0)), bounds, plan, aim.At, aims)
 	}
 	pinned.Faults.Plan = spec.PlanLines(plan)
+	for _, strike := range l.Strikes {
+		pinned.Faults.KeepOriginal()
+		at := strike.At.Truncate(time.Millisecond) + time.Millisecond
+		pinned.Faults.AddFork(spec.Fork{At: at, Seed: 1 + strike.Seed%1_000_000})
+		mutator = nemesis.NewMutator(bounds, plan)
+		mutator.Strike(rand.New(rand.NewPCG(strike.Seed, 0)), at, strike.Node, strike.Range)
+		plan = mutator.Plan()
+		pinned.Faults.Plan = spec.PlanLines(plan)
+	}
 	return pinned
 }

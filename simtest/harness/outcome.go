@@ -80,6 +80,8 @@ type Outcome struct {
 
 	// Suspects are the outages that twin runs must decide. A Deployment sets them in Judge.
 	Suspects []availability.Suspect
+	// Excused is the longest outage that exceeded its bound, and that faults excuse. A Deployment sets it too.
+	Excused checker.Window
 	// TwinEvents counts the events of those runs.
 	TwinEvents uint64
 

@@ -100,14 +100,15 @@ func (r Runner) Run(q run.Request) (*run.Result, error) {
 		return nil, err
 	}
 	start := time.Now() //determinism:ok wall time is only reported
-	o, err := Execute(setup, optionsOf(q))
+	o, err := Execute(setup, OptionsOf(q))
 	if err != nil {
 		return nil, err
 	}
 	return Conclude(q, o, time.Since(start)), nil //determinism:ok wall time is only reported
 }
 
-func optionsOf(q run.Request) Options {
+// OptionsOf returns the options that a request asks for.
+func OptionsOf(q run.Request) Options {
 	opt := Options{Until: sim.Time(q.Until), Watchdog: q.Watchdog, Inspect: q.Inspect, Stacks: q.Stacks, BreakAt: q.Break, Measure: q.Measure, Features: q.Features}
 	opt.Copy, opt.CopyTo, opt.Spans = q.Copy, q.Out, q.Spans
 	if q.Fork != nil {

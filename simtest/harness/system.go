@@ -27,6 +27,8 @@ type Setup struct {
 	*spec.Resolved
 	// Build creates the machines in a new simulation. It starts nothing.
 	Build func(*Run) (Deployment, error)
+	// NarrateChanges, if set, is called before a run is repeated for a timeline. It reports the visits of changed code.
+	NarrateChanges func(r *Run, emit func(report.TxnStep))
 
 	// Network is the system's own configuration, to which the scenario's [network] is applied.
 	Network network.Config

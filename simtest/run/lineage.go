@@ -29,6 +29,8 @@ type Lineage struct {
 	Shape     *uint64    `json:"shape,omitempty"`
 	Mutations []Mutation `json:"mutations"`      // oldest first
 	Aims      []Aim      `json:"aims,omitempty"` // in order of time
+	// Strikes, in order of time, come after the mutations and aims.
+	Strikes []Strike `json:"strikes,omitempty"`
 	// Reactive replaces the outages that Seed draws with faults that recur at probes, before any mutation.
 	Reactive bool `json:"reactive,omitempty"`
 }
@@ -53,6 +55,14 @@ type Mutation struct {
 	Moment
 }
 
+// Strike keeps a run up to a time, and continues it with another seed and with faults at a node and a range.
+type Strike struct {
+	Seed  uint64        `json:"seed"`
+	At    time.Duration `json:"at_ns"`
+	Node  string        `json:"node"`
+	Range int64         `json:"range,omitempty"`
+}
+
 // key returns a text that differs between lineages.
 func (l *Lineage) key() []byte {
 	key := fmt.Append(nil, l.Seed, l.Mutations)
@@ -64,6 +74,9 @@ func (l *Lineage) key() []byte {
 	}
 	for _, aim := range l.Aims {
 		key = fmt.Append(key, aim)
+	}
+	for _, strike := range l.Strikes {
+		key = fmt.Append(key, strike)
 	}
 	return key
 }

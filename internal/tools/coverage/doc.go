@@ -3,16 +3,12 @@
 //
 // # A change
 //
-//	go run ./internal/tools/coverage -diff PATCH|REVISION|- [-budget 2m [-seeds A-B]]
+//	go run ./internal/tools/coverage -diff PATCH|REVISION|-
 //
 // prints the changed conditions and statements of db, the scenarios that execute their branches, and
-// the scenarios to sweep. Package decision says what counts as a changed condition. With -budget, it
-// sweeps those scenarios until a run fails or that processor time is used. It then lists the
-// conditions that were never true and the statements that never executed. The table knows only
-// blocks of statements, but the sweep counts each condition itself, also an operand of && or ||.
-//
-// A patch that the working tree does not contain is built as an overlay. The scenarios are then
-// chosen by the code that it replaces, so the table stays valid. The sweep counts the patched code.
+// the scenarios to sweep. Package decision says what counts as a changed condition. For a patch that the
+// working tree does not contain, it goes by the code that the patch replaces. To test a change, use
+// internal/tools/change, which needs no table.
 //
 // # Past bugs
 //
@@ -42,6 +38,6 @@
 // DIR/simulate.unexecuted, and builds DIR/simulate, whose runs remove the files of the functions
 // that they execute.
 //
-// Exit codes: 0 the report was printed; 1 a step failed; 2 usage. With -seeds or -budget, the exit
+// Exit codes: 0 the report was printed; 1 a step failed; 2 usage. With -seeds, the exit
 // code is that of the sweep.
 package main

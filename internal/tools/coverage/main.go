@@ -10,7 +10,6 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"time"
 
 	"simulacrum/internal/host/status"
 	"simulacrum/internal/tools/coverage/table"
@@ -23,7 +22,6 @@ type command struct {
 	table.Config
 	diff, added, since, out string
 	seeds                   table.Seeds // zero without -seeds
-	budget                  time.Duration
 	details, bugs           bool
 
 	stdin  io.Reader
@@ -44,9 +42,8 @@ func run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	f := flag.NewFlagSet("coverage", flag.ContinueOnError)
 	f.SetOutput(stderr)
 	f.StringVar(&c.diff, "diff", "", "print the scenarios that reach the conditions of a `change`: a patch file, - for standard input, or all since a revision")
-	f.DurationVar(&c.budget, "budget", 0, "with -diff, then sweep the chosen scenarios for this processor `time`, and list the conditions that were never true")
 	f.BoolVar(&c.bugs, "bugs", false, "sweep the -seeds of all scenarios, and print in how many runs the probe of each past bug fired")
-	f.Func("seeds", "sweep the seeds `A-B`, and print their verdict and coverage; with -budget, the seeds of that sweep", c.parseSeeds)
+	f.Func("seeds", "sweep the seeds `A-B`, and print their verdict and coverage", c.parseSeeds)
 	f.Func("scenario", "consider only these built-in `scenarios`, separated by commas (default: all, and sql-corpus except with -bugs)", func(s string) error {
 		if s != "all" {
 			c.Scenarios = strings.Split(s, ",")
@@ -89,7 +86,7 @@ func (c *command) validate(f *flag.FlagSet) (err error) {
 		if c.added != "" && !slices.Contains([]string{"added", "out"}, given.Name) {
 			err = fmt.Errorf("-%s cannot be combined with -added", given.Name)
 		}
-		if c.bugs && slices.Contains([]string{"diff", "budget", "since"}, given.Name) {
+		if c.bugs && slices.Contains([]string{"diff", "since"}, given.Name) {
 			err = fmt.Errorf("-%s cannot be combined with -bugs", given.Name)
 		}
 	})
@@ -99,14 +96,12 @@ func (c *command) validate(f *flag.FlagSet) (err error) {
 		return err
 	case f.NArg() > 0:
 		return fmt.Errorf("unexpected argument %q: name a patch or a revision with -diff", f.Arg(0))
-	case c.Jobs < 1 || c.budget < 0:
-		return errors.New("-jobs must be at least 1, and -budget must not be negative")
-	case c.budget > 0 && c.diff == "":
-		return errors.New("-budget needs -diff; to measure a sweep of all scenarios, give its -seeds")
+	case c.Jobs < 1:
+		return errors.New("-jobs must be at least 1")
 	case c.diff != "" && c.since != "":
 		return errors.New("-since cannot be combined with -diff")
-	case c.diff != "" && c.hasSeeds() && c.budget == 0:
-		return errors.New("with -diff, -seeds needs a -budget")
+	case c.diff != "" && c.hasSeeds():
+		return errors.New("-seeds cannot be combined with -diff; go run ./internal/tools/change sweeps a change")
 	case c.bugs && !c.hasSeeds():
 		return errors.New("-bugs needs the seeds to sweep, such as -seeds 1-11")
 	case rootErr != nil:
@@ -129,7 +124,7 @@ func (c *command) execute(f *flag.FlagSet) (code int, err error) {
 	case c.bugs:
 		return c.reportBugs()
 	case c.diff != "":
-		return c.reportChange()
+		return 0, c.reportChange()
 	}
 	return c.reportFigures()
 }

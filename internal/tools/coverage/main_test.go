@@ -82,10 +82,6 @@ func TestDiffAndRenewal(t *testing.T) {
 	unpatched, patched := report("spill()", "seed > 0"), report("!spill()", "seed >= 0")
 	// The estimate precedes the build, so it also counts the scenario that all leaves out.
 	expect(t, "-diff -", 0, "about 12s of processor time", "4 runs of 2 scenarios", "2 of 2 scenarios is missing", "not applied", unpatched, "to sweep: writes")
-	// The sweep counts the conditions of the patched code. It ends at seed 101, which fails.
-	expect(t, "-diff - -budget 1m", 3, "violation", "!stale", "!table needs", "100 db/rows/rows.go:14: Write: condition seed >= 0",
-		"never true in 101 runs db/rows/rows.go:12: Write: condition !spill()")
-	expect(t, "-diff HEAD -budget 1m", 7, "no scenario to sweep")
 
 	// This insertion follows the unexecuted branch, although the diff puts it inside.
 	const insertion = "--- a/db/rows/rows.go\n+++ b/db/rows/rows.go\n@@ -12,2 +12,4 @@\n \t\treturn spill()\n+\t}\n+\tif seed == 2 {\n \t}\n"
@@ -188,8 +184,7 @@ func TestUsage(t *testing.T) {
 	for args, message := range map[string]string{
 		"stray":               "unexpected argument",
 		"-jobs 0":             "at least 1",
-		"-budget 1m":          "needs -diff",
-		"-diff - -seeds 1-2":  "needs a -budget",
+		"-diff - -seeds 1-2":  "cannot be combined",
 		"-diff - -since HEAD": "cannot be combined",
 		"-added HEAD -diff -": "cannot be combined",
 		"-bugs":               "needs the seeds",

@@ -56,14 +56,7 @@ func instrument(decisions []decision.Decision, dir string, replace map[string]st
 	if err != nil {
 		return err
 	}
-	// A pending patch may have changed the file in which runs begin.
-	read := func(file string) ([]byte, error) {
-		if patched, ok := replace[filepath.FromSlash(file)]; ok {
-			return os.ReadFile(patched)
-		}
-		return os.ReadFile(file)
-	}
-	texts, err := decision.Instrument(string(bytes.TrimSpace(module)), decisions, read)
+	texts, err := decision.Instrument(string(bytes.TrimSpace(module)), decisions, os.ReadFile)
 	if err != nil {
 		return err
 	}

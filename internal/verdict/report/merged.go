@@ -34,6 +34,8 @@ type TimelineEntry struct {
 	Source string `json:"source,omitempty"`
 	// Minor is set for an entry that the short form omits.
 	Minor bool `json:"minor,omitempty"`
+	// Step is set for a step that bears on the proof.
+	Step *TxnStep `json:"-"`
 }
 
 // Clock returns the entry's time in the notation of traces.
@@ -77,8 +79,11 @@ type TxnStep struct {
 	Range  int64
 	// Text is a sentence without its subject, such as "reads k".
 	Text string
-	// Code is the function that has done it.
-	Code reflect.Value
+	// Action is what a client has asked for with it, if anything.
+	Action StepAction
+	// Code is the function that has done it. A StepChange has its Source instead.
+	Code   reflect.Value
+	Source string
 }
 
 // StepKind classifies steps.
@@ -95,4 +100,18 @@ const (
 	// series. Neither has a text.
 	StepBegin
 	StepAttempt
+	// StepChange is a visit of code that a developer has changed.
+	StepChange
+)
+
+// StepAction is a request of a client.
+type StepAction string
+
+// The actions of steps.
+const (
+	ActionGet      StepAction = "get"
+	ActionLock     StepAction = "lock"
+	ActionPut      StepAction = "put"
+	ActionCommit   StepAction = "commit"
+	ActionRollback StepAction = "rollback"
 )

@@ -63,6 +63,7 @@ func clock(ts hlc.Timestamp) string {
 
 // Evaluated describes a batch that a leaseholder has evaluated.
 func (n *Narrator) Evaluated(r *replica.Replica, ba *kv.BatchRequest, res *batcheval.Result) {
+	var action report.StepAction // of the next step
 	emit := func(txn kv.TxnID, kind report.StepKind, key keys.Key, code reflect.Value, format string, args ...any) {
 		s := report.TxnStep{Node: fmt.Sprint("n", r.Self().NodeID), Range: int64(r.RangeID()), Kind: kind, Code: code, Text: fmt.Sprintf(format, args...)}
 		if txn != (kv.TxnID{}) {
@@ -74,6 +75,7 @@ func (n *Narrator) Evaluated(r *replica.Replica, ba *kv.BatchRequest, res *batch
 		if key != nil {
 			s.Key = key.String()
 		}
+		s.Action, action = action, ""
 		n.emit(s)
 	}
 	var id kv.TxnID
@@ -88,7 +90,8 @@ func (n *Narrator) Evaluated(r *replica.Replica, ba *kv.BatchRequest, res *batch
 	for i, q := range ba.Requests {
 		locking, key := kv.LockOf(q), q.Span().Key
 		read := func(key keys.Key, code reflect.Value, found string) {
-			if locking.Lock != kv.LockNone && res.Txn != nil {
+			if action = report.ActionGet; locking.Lock != kv.LockNone && res.Txn != nil {
+				action = report.ActionLock
 				found += fmt.Sprintf(", and takes a lock (%s, %s)", locking.Lock, locking.Durability)
 				if locking.Durability != kv.Replicated {
 					n.locks[r.RangeID()] = append(n.locks[r.RangeID()], lock{id, key})
@@ -110,10 +113,14 @@ func (n *Narrator) Evaluated(r *replica.Replica, ba *kv.BatchRequest, res *batch
 			emit(q.Txn.ID, report.StepLock, key, reflect.ValueOf(batcheval.Evaluate), "has its lock on %s resolved: %s at %s", key, q.Status, clock(q.Txn.WriteTS))
 		case *kv.EndTxnRequest:
 			n.release(r.RangeID(), id, nil)
+			if action = report.ActionRollback; q.Commit {
+				action = report.ActionCommit
+			}
 			emit(id, report.StepOfTxn, nil, reflect.ValueOf(batcheval.Evaluate), "is %s at %s", res.Txn.Status, clock(writeTS))
 		default:
 			if q.Method().Intents() {
 				n.release(r.RangeID(), id, key)
+				action = report.ActionPut
 				emit(id, report.StepWrite, key, reflect.ValueOf((*mvcc.Writer).Put), "writes %s at %s: %s", key, clock(writeTS), describeWrite(q))
 			}
 		}

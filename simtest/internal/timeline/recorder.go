@@ -39,6 +39,7 @@ type Recorder struct {
 	Readable   func(string) string
 	client     func() string
 	steps      []step
+	changes    []step
 	opOfTxn    map[string]int // looked up only
 	opOfSeries map[int]int    // looked up only
 	lastOp     map[string]int // by client, among the first begun of the history; looked up only

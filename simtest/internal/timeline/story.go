@@ -22,8 +22,13 @@ type step struct {
 	op    int
 }
 
-// Step records a step of a transaction, if it falls between the start of the proof and the anomaly.
+// Step records a step of a transaction, if it falls between the start of the proof and the anomaly. It records
+// earlier visits of changed code too.
 func (r *Recorder) Step(s report.TxnStep) {
+	if s.Kind == report.StepChange {
+		r.noteChange(s)
+		return
+	}
 	if r.sim.Now() < r.probesFrom || !r.isBeforeAnomaly() {
 		return
 	}
@@ -128,6 +133,9 @@ func (r *Recorder) storyEntries() (entries []entry) {
 		e := newEntry(s.at, s.event, where(s.Node, s.Range), kindStep, r.Readable(s.subject()+s.Text))
 		f, _ := runtime.CallersFrames([]uintptr{s.Code.Pointer() + 1}).Next()
 		e.Source, e.weight, e.Minor = sourceOf(f), weight, weight == 0
+		if weight > 0 {
+			e.Step = &s.TxnStep
+		}
 		entries = append(entries, e)
 	}
 	return entries

@@ -54,6 +54,7 @@ const (
 	kindError     = "error"
 	kindProbe     = "probe"
 	kindStep      = "txn"
+	kindChange    = "CHANGED"
 	kindAnomaly   = "ANOMALY"
 )
 
@@ -65,6 +66,8 @@ func quota(kind string, hasSteps bool) int {
 		return 18
 	case kind == kindOperation:
 		return 20
+	case kind == kindChange:
+		return 6
 	case kind == kindProbe && !hasSteps:
 		return 16
 	case kind == kindRole, hasSteps && kind != kindFault:
@@ -106,9 +109,9 @@ func (r *Recorder) Timeline() *report.Timeline {
 	operations := r.operationEntries(len(steps) == 0)
 	// Entries of one instant keep this order, in which causes come before their effects.
 	kinds := [][]entry{r.faultEntries(nodes), r.processEntries(nodes), r.lossEntries(nodes), r.roleEntries(ranges),
-		r.logEntries(nodes), r.errorEntries(), r.probeEntries(nodes, ranges), steps, operations}
+		r.logEntries(nodes), r.errorEntries(), r.probeEntries(nodes, ranges), r.changeEntries(ranges), steps, operations}
 	room := maxShort
-	for _, i := range []int{8, 0, 7, 1, 2, 5, 4, 3, 6} { // in this order, they get their places in the short form
+	for _, i := range []int{9, 7, 0, 8, 1, 2, 5, 4, 3, 6} { // in this order, they get their places in the short form
 		kinds[i] = best(t, kinds[i], len(steps) > 0, &room)
 	}
 	for _, e := range slices.Concat(kinds...) {

@@ -142,20 +142,31 @@ func Instrument(module string, decisions []Decision, read func(file string) ([]b
 		return nil, fmt.Errorf("%s has no function %s: correct runFunction in internal/tools/coverage/decision", runFile, runFunction)
 	}
 	begin := fmt.Sprintf("defer decisionrecorder.Begin(q.Scenario, q.Seed, %d)();", len(decisions))
-	sources := map[string]*source{runFile: runner}
-	insertions := map[string][]insertion{runFile: {{offset: runner.offset(run.Body.Lbrace) + 1, text: begin}}}
+	files := withCalls(module+"/"+recorderPackage, decisions, map[string]*source{runFile: runner},
+		map[string][]insertion{runFile: {{offset: runner.offset(run.Body.Lbrace) + 1, text: begin}}})
+	files[recorderPackage+"/recorder.go"] = recorderSource
+	return files, nil
+}
+
+// WithCalls returns the files of the decisions, with a call of a package's function Decided at each. That takes
+// the decision's index, and must return true. Line numbers stay the same.
+func WithCalls(importPath string, decisions []Decision) map[string]string {
+	return withCalls(importPath, decisions, map[string]*source{}, map[string][]insertion{})
+}
+
+func withCalls(importPath string, decisions []Decision, sources map[string]*source, insertions map[string][]insertion) map[string]string {
 	for i, d := range decisions {
 		if d.Kind != Declaration {
 			sources[d.File] = d.source
 			insertions[d.File] = append(insertions[d.File], d.mark.insertions(fmt.Sprintf("decisionrecorder.Decided(%d)", i))...)
 		}
 	}
-	files := map[string]string{recorderPackage + "/recorder.go": recorderSource}
+	files := map[string]string{}
 	for file, s := range sources {
-		importRecorder := insertion{offset: s.offset(s.syntax.Name.End()), text: fmt.Sprintf("; import %q", module+"/"+recorderPackage)}
+		importRecorder := insertion{offset: s.offset(s.syntax.Name.End()), text: fmt.Sprintf("; import decisionrecorder %q", importPath)}
 		files[file] = insert(s.text, append(insertions[file], importRecorder))
 	}
-	return files, nil
+	return files
 }
 
 // Guarded returns the files of the decisions that have an expression after "when", with just those
