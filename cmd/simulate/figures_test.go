@@ -34,6 +34,12 @@ func checkFigures(t *testing.T, scenario string, seed uint64) figurestest.Printe
 	dir := t.TempDir()
 	summary := printedByRun(fmt.Sprintf("-scenario %s -seed %d -out %s", scenario, seed, dir))
 	want := figurestest.CheckFolder(t, filepath.Join(dir, fmt.Sprint(scenario, "-", seed)), resolved.Topology.ClientRegions())
+	if want.Requests == 0 {
+		if strings.Contains(summary, "longest wait") {
+			t.Errorf("seed %d of %s has figures without requests:\n%s", seed, scenario, summary)
+		}
+		return want
+	}
 	for _, text := range []string{want.Operations, "available " + want.Available, "longest wait " + want.LongestWait, want.LongestOutage} {
 		if !strings.Contains(summary, text) {
 			t.Errorf("seed %d of %s does not say %q:\n%s", seed, scenario, text, summary)

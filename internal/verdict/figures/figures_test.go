@@ -43,6 +43,8 @@ func drawHistory(t *rapid.T) *history.History {
 				op.Purpose = rapid.SampledFrom([]history.Purpose{history.ForProbe, history.ForSetup, history.ForFinalCheck}).Draw(t, "purpose")
 			case 6:
 				op.Queued = pause
+			case 7, 8:
+				op.Breaks = []history.Break{{From: op.Call + op.Latency()/4, To: op.Call + op.Latency()/2}}
 			}
 			h.Ops = append(h.Ops, op)
 		}

@@ -63,6 +63,7 @@ func (g group) String() string {
 
 // Printed are the figures that the summary of a run must show, each as its text.
 type Printed struct {
+	Requests                           int
 	Operations, Available, LongestWait string
 	// LongestOutage is "" if there is none.
 	LongestOutage string
@@ -150,7 +151,7 @@ func (r Run) Check(t TB, figures []byte) (p Printed) {
 		if groups[i].String() != want.String() {
 			t.Errorf("got\n%s\nwant\n%s", groups[i], want)
 		}
-		if region != "" || len(regions) == 1 {
+		if p.Requests = want.Answered + want.Failed + want.Unknown; region != "" || len(regions) == 1 {
 			available = min(available, want.Available)
 		}
 		for _, w := range want.Outages {
