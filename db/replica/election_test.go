@@ -60,7 +60,8 @@ func TestOnlyOneCampaignIsWithdrawn(t *testing.T) {
 
 func TestNoResignationForADemotedVoter(t *testing.T) {
 	r, _ := holding()
-	r.state.Desc.Replicas[1].Type = kv.VoterDemoting
+	// On the leader's own store, it needs no promise to count as a supporter.
+	r.state.Desc.Replicas[1].Type, r.cfg.StoreID = kv.VoterDemoting, r.state.Desc.Replicas[1].StoreID
 	if r.Resign(r.state.Desc.Replicas[1]) {
 		t.Error("the leader has stopped serving for a successor that is about to lose its vote")
 	}

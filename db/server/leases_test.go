@@ -170,6 +170,20 @@ func TestCalledSuccessorOutwaitsItsLastIncarnation(t *testing.T) {
 	}
 }
 
+func TestNoResignationForAStoreWhoseSupportHasEnded(t *testing.T) {
+	w := newFailoverWorld(t)
+	w.run(5 * time.Second)
+	w.isolate(2)
+	w.run(10 * time.Second)
+	r := w.node(1).server.Replica(2)
+	w.node(1).proc.Go("resign", func(env.Task) {
+		if to, _ := r.Desc().Replica(2); r.Resign(to) || !r.HoldsLease() {
+			t.Error("n1 has stopped serving for a successor that cannot campaign")
+		}
+	})
+	w.run(time.Millisecond)
+}
+
 func TestRightSideOfSplitOutlastsFutureReads(t *testing.T) {
 	w := newFailoverWorld(t)
 	w.run(5 * time.Second)
