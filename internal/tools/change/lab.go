@@ -209,7 +209,7 @@ func startWorker(program string) (*worker, error) {
 	return w, nil
 }
 
-// stop ends the process, and returns the start of what it has printed.
+// stop ends the process, and returns the start of its error output.
 func (w *worker) stop() string {
 	_ = w.cmd.Process.Kill() // it may have ended
 	_ = w.cmd.Wait()

@@ -157,7 +157,9 @@ func (h *hunt) nextTrial(t *target) trial.Trial {
 }
 
 // logVisits returns the logarithm of the visits in a run that triggers the target.
-func (s *source) logVisits() float64 { return math.Log1p(float64(s.visits) / float64(max(len(s.hits), 1))) }
+func (s *source) logVisits() float64 {
+	return math.Log1p(float64(s.visits) / float64(max(len(s.hits), 1)))
+}
 
 // promise returns the expected worth of a scenario's next processor second. Most scenarios that can find a bug
 // do so in their first few runs. So it falls quickly, and the seeds spread over all that trigger the change.

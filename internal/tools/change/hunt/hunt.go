@@ -36,7 +36,7 @@ type Config struct {
 	Change    *hunks.Change
 	Scenarios []trial.Scenario
 	Catches   []table.Catch
-	// Budget is the processor time of the search. The diagnosis of what it finds comes on top.
+	// Budget is the processor time of the search. The diagnosis of a failure comes on top.
 	Budget time.Duration
 	Jobs   int
 	Seed   uint64

@@ -111,7 +111,7 @@ type Trigger struct {
 	Range    int64 // 0: none
 }
 
-// Service is what the clients of a run got, and what it has cost.
+// Service has the figures of a run's clients, and the cost of their requests.
 type Service struct {
 	Available float64 // in percent of the time
 	Answered  float64 // requests
@@ -123,7 +123,7 @@ type Service struct {
 // Report describes a failure, after it was shrunk.
 type Report struct {
 	Folder   string
-	Shrunk   string // what is left of the run, or ""
+	Shrunk   string // describes the shrunk run, or is ""
 	Timeline string
 	// ProofLines are the sources of the changed lines that ran for the operations of the proof.
 	ProofLines []string

@@ -15,7 +15,7 @@ import (
 	"simulacrum/simtest/run"
 )
 
-// writeReport shrinks a failing run, and writes the folder of what is left.
+// writeReport shrinks a failing run, and writes the folder of the result.
 func writeReport(q trial.Request, finding *run.Finding) (*trial.Report, error) {
 	request, deadline := requestOf(q.Trial), cputime.Used()+q.Report.Shrink
 	rep := &trial.Report{Folder: q.Report.Out}
