@@ -32,7 +32,7 @@ func measureRegress(binary string) error {
 	if err != nil {
 		return err
 	}
-	start := fmt.Sprintf("%q serve -pace fast -listen %s -out %q", binary, ports[0], binary+"-out")
+	start := fmt.Sprintf("%q serve -dialect postgresql -pace fast -listen %s -out %q", binary, ports[0], binary+"-out")
 	out, err := output(exec.Command(".ci/regress-diff", "--start", start, "--log", binary+"-log",
 		filepath.Join(data, "sql", "regress"), reference, "postgres://root@"+ports[0]+"/defaultdb"))
 	if err != nil {
