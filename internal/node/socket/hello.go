@@ -21,7 +21,7 @@ const Magic = 0xd5
 const maxJSON = 1 << 20
 
 // Protocol identifies the protocol of leases. Builds that differ in it cannot form a cluster. Those with
-// epoch leases send none.
+// epoch leases send none. Administrative requests do not depend on it.
 const Protocol = 1
 
 // ErrOtherProtocol is the refusal between builds of different protocols.
@@ -61,7 +61,7 @@ func greet(c net.Conn, h Hello) error {
 	}
 	if err == nil && reply.Refusal != "" {
 		err = RefusedError(reply.Refusal)
-	} else if err == nil && reply.Protocol != Protocol {
+	} else if err == nil && !h.Admin && reply.Protocol != Protocol {
 		err = ErrOtherProtocol
 	}
 	if err != nil {
@@ -90,7 +90,7 @@ func Dial(address string, config *tls.Config, h Hello) (net.Conn, error) {
 func ReadHello(c net.Conn) (Hello, error) {
 	_ = c.SetReadDeadline(time.Now().Add(GreetingTime))
 	h, err := ReadJSON[Hello](c)
-	if err == nil && h.Protocol != Protocol {
+	if err == nil && !h.Admin && h.Protocol != Protocol {
 		_ = WriteJSON(c, Reply{Refusal: string(ErrOtherProtocol)}) // the connection ends either way
 		err = ErrOtherProtocol
 	}
