@@ -44,7 +44,7 @@ type Anomaly struct {
 	Kind AnomalyKind `json:"kind"`
 	// At is when it became evident, in virtual nanoseconds, or 0 if that is not known.
 	At int64 `json:"at_ns,omitempty"`
-	// Subject says what is wrong, if one kind can be wrong about several things. An example is the query of an
+	// Subject identifies the violated property, if one kind covers several. An example is the query of an
 	// invariant. It has no times, and no names of nodes. A check that sets it has one detail for each anomaly.
 	Subject string `json:"subject,omitempty"`
 }

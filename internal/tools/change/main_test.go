@@ -31,9 +31,12 @@ func TestUsage(t *testing.T) {
 func TestBugBesideARefactoring(t *testing.T) {
 	soak.Only(t) // it builds the database
 	soak.Needs(t, "git")
+	if _, err := os.Stat("../../../.git"); err != nil {
+		t.Skip("this copy of the module is not a git repository")
+	}
 	dir := t.TempDir()
 	if _, err := table.Output("../../..", "git", "clone", "-q", ".", dir); err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	t.Chdir(dir)
 	expect(t, "", 7, "no code of a run differs")
