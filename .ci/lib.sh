@@ -2,9 +2,8 @@
 
 command -v go >/dev/null || { echo "ci: go is missing; install the version that go.mod names" >&2; exit 1; }
 
-# The two releases of Go that the project supports. The go command downloads them if need be.
+# The version of Go that builds guests. The go command downloads it if need be.
 newest_go=$(sed -n 's/^func Toolchain() string { return "\(go[0-9.]*\)" }$/\1/p' simtest/internal/guest/overlay/releases.go)
-previous_go=go1.26.8
 export GOTOOLCHAIN=${CI_GO:-${newest_go:?simtest/internal/guest/overlay/releases.go names no toolchain}}
 
 scratch=$(mktemp -d)

@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [steps, soak, mutants, clients, stacks, found, corpus, race, previous, installed, postgres18, ext4, systems, modules]
+        part: [steps, soak, mutants, clients, stacks, found, corpus, race, installed, postgres18, ext4, systems, modules]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -26,6 +26,9 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           go-version: stable
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2 # Debian 12 lacks PostgreSQL 18
         if: matrix.part == 'postgres18'
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE" # the runner's account owns it

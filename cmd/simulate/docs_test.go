@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v4"
 
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/cli/flags"

@@ -19,7 +19,7 @@ import (
 var updateManual = flag.Bool("update-manual", false, "write the current numbers into the sample output of the manual")
 
 // manualToolchain compiled the guests of the samples. Another standard library gives other runs.
-const manualToolchain = "go1.27.3"
+const manualToolchain = "go1.27.5"
 
 // TestMain lets the test binary act as the command if it is started under the name simulate. A demo
 // starts its nodes under the binary's real name.
@@ -234,7 +234,7 @@ func newcomerFolder(t *testing.T) string {
 		create(name, func(path string) error { return os.Symlink(target, path) })
 	}
 	for name, text := range map[string]string{
-		"go.mod":       "module example.test/mine\n\ngo 1.26\n",
+		"go.mod":       "module example.test/mine\n\ngo 1.27\n",
 		"mine_test.go": "package mine\n\nimport \"testing\"\n\nfunc TestEmpty(*testing.T) {}\n",
 	} {
 		create(name, func(path string) error { return os.WriteFile(path, []byte(text), 0o666) })

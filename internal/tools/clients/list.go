@@ -90,7 +90,7 @@ PGOPTIONS='-c dialect=postgresql' pgbench -q -i -I dtGvpf -s 1 # divides integer
 mkdir -p ycsb && cd ycsb && cp "$dir"/cmd/go-ycsb/*.go . && chmod u+w *.go && cp "$dir/workloads/workloada" ..
 # the databases besides PostgreSQL take an hour to build
 grep -v 'go-ycsb/db/' main.go | sed 's#^import (#import (\n\t_ "github.com/pingcap/go-ycsb/db/pg"#' >m && mv m main.go
-printf 'module scratch/ycsb\n\ngo 1.26\n\nrequire github.com/pingcap/go-ycsb v1.0.3\n' >go.mod
+printf 'module scratch/ycsb\n\ngo 1.27\n\nrequire github.com/pingcap/go-ycsb v1.0.3\n' >go.mod
 GOFLAGS=-mod=mod go build -o ../ycsb.bin .`,
 		Prepare: ycsb + ` && "$SCRATCH/ycsb.bin" load $Y`,
 		Run:     ycsb + ` && "$SCRATCH/ycsb.bin" run $Y`,

@@ -14,7 +14,7 @@ func TestCheckSystem(t *testing.T) {
 	soak.Only(t) // it reads much of the standard library twice
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod":           "module example\n\ngo 1.26.0\n",
+		"go.mod":           "module example\n\ngo 1.27.0\n",
 		"p_linux.go":       "package p\nfunc Linux() {}",
 		"p.go":             "package p\nfunc f() { Linux() }",
 		"internal_test.go": "package p\nfunc Exported() { Linux() }",

@@ -60,7 +60,7 @@ func TestSimulatedFusions(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(root, "db"), 0o777); err != nil {
 		t.Fatal(err)
 	}
-	files := map[string]string{"go.mod": "module " + modpath.Path + "\n\ngo 1.26.0\n", "db/db.go": simulatedCode, "main.go": otherCode}
+	files := map[string]string{"go.mod": "module " + modpath.Path + "\n\ngo 1.27.0\n", "db/db.go": simulatedCode, "main.go": otherCode}
 	for name, text := range files {
 		if err := os.WriteFile(filepath.Join(root, name), []byte(text), 0o666); err != nil {
 			t.Fatal(err)

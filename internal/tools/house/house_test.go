@@ -283,7 +283,7 @@ func TestSizes(t *testing.T) {
 	if err := os.WriteFile(dir+"/long.go", []byte(long), 0o666); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(dir+"/go.mod", []byte("module long\n\ngo 1.26.0\n"), 0o666); err != nil {
+	if err := os.WriteFile(dir+"/go.mod", []byte("module long\n\ngo 1.27.0\n"), 0o666); err != nil {
 		t.Fatal(err)
 	}
 	set, err := source.Load(dir, ".")

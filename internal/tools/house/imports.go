@@ -176,7 +176,7 @@ var libraries = []string{
 	"github.com/gomodule/redigo",    // sends the commands of Redis to guests
 	"github.com/tetratelabs/wazero", // runs guests
 	"golang.org/x/text/transform",
-	"github.com/yuin/goldmark",            // the author's text in an analysis
+	"github.com/yuin/goldmark/v2",         // the author's text in an analysis
 	"github.com/sourcegraph/go-diff/diff", // the patches of mutants
 	"gonum.org/v1/gonum/mathext",          // confidence intervals
 	"golang.org/x/term",

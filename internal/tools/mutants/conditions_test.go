@@ -54,7 +54,7 @@ func newConditionsModule(t *testing.T) string {
 	soak.Needs(t, "git")
 	module := t.TempDir()
 	writeFiles(t, module, map[string]string{
-		"go.mod":         "module fake\n\ngo 1.26\n",
+		"go.mod":         "module fake\n\ngo 1.27\n",
 		"limit/limit.go": conditionsSource,
 		"limit/limit_test.go": `package limit
 

@@ -26,7 +26,7 @@ func newRepository(t *testing.T) string {
 	soak.Needs(t, "git")
 	files := fstest.MapFS{}
 	for name, text := range map[string]string{
-		"go.mod":           "module MODULE\ngo 1.26\n",
+		"go.mod":           "module MODULE\ngo 1.27\n",
 		".gitignore":       "ignored\n",
 		"low/a.go":         "package low\nconst One = 1",
 		"low/a_test.go":    `package low; import "testing"; func TestOne(t *testing.T) { if One != 1 { t.Error("wrong sum") } }`,

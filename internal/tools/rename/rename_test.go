@@ -18,7 +18,7 @@ import (
 // sampleFiles returns a module whose path is the argument, and whose product is named oldname.
 func sampleFiles(path string) map[string]string {
 	files := map[string]string{
-		"go.mod":     "module PATH\n\ngo 1.26\n\nrequire middle.test/dep v1.0.0\n",
+		"go.mod":     "module PATH\n\ngo 1.27\n\nrequire middle.test/dep v1.0.0\n",
 		".gitignore": "out/\n",
 		"sim/a.go": "package sim\n\nimport (\n" + sortedLines(`"PATH/db"`, `"middle.test/dep"`, path) + ")\n\n" +
 			"const frame, cache = \"panic\\nPATH/sim.(*Sim)\", \"oldname\"\n",

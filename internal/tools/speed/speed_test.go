@@ -171,7 +171,7 @@ func TestBudgetTakesOldestStaleFigures(t *testing.T) {
 
 func TestMeasuredFiles(t *testing.T) {
 	p := newProject(t)
-	p.write("go.mod", "module m\ngo 1.26\n")
+	p.write("go.mod", "module m\ngo 1.27\n")
 	p.write("top/a.go", `package top; import _ "m/low"`)
 	p.write("top/a_test.go", `package top; import _ "m/helper"`)
 	p.write("helper/a.go", "package helper")

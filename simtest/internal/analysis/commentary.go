@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/v2/ast"
 
 	"simulacrum/internal/base/textfile"
 	"simulacrum/simtest/run"
@@ -88,11 +88,11 @@ func (c *Commentary) parse(file string, raw []byte) error {
 		case heading == nil || heading.Level > 2:
 			*target = append(*target, textOf(node, source)...)
 		case heading.Level == 2:
-			target = c.section(string(heading.Lines().Value(source)))
+			target = c.section(titleOf(heading, source))
 		case c.Subject != "":
 			return mistake(node, "the system has a name already", "keep one line with #, and begin the text on a finding with ## and its title")
 		default:
-			c.Subject = string(heading.Lines().Value(source))
+			c.Subject = titleOf(heading, source)
 		}
 	}
 	return nil

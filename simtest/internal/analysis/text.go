@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/parser"
-	"github.com/yuin/goldmark/text"
-	"github.com/yuin/goldmark/util"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/parser"
+	"github.com/yuin/goldmark/v2/text"
+	"github.com/yuin/goldmark/v2/util"
 
 	"simulacrum/simtest/cli/output"
 )
@@ -27,7 +27,8 @@ type element struct {
 
 // parseMarkdown returns the tree of a text. The parser knows only the syntax that Text allows.
 func parseMarkdown(source []byte) ast.Node {
-	return parser.NewParser(
+	return parser.New(
+		parser.WithDefaultParsers(false),
 		parser.WithBlockParsers(
 			util.Prioritized(parser.NewListParser(), 1), util.Prioritized(parser.NewListItemParser(), 2),
 			util.Prioritized(parser.NewATXHeadingParser(), 3), util.Prioritized(parser.NewFencedCodeBlockParser(), 4),
@@ -38,7 +39,7 @@ func parseMarkdown(source []byte) ast.Node {
 			util.Prioritized(parser.NewCodeSpanParser(), 1), util.Prioritized(parser.NewLinkParser(), 2),
 			util.Prioritized(parser.NewEmphasisParser(), 3),
 		),
-	).Parse(text.NewReader(source))
+	).Parse(source)
 }
 
 // textOf converts a node of parseMarkdown.
@@ -63,23 +64,21 @@ func textOf(node ast.Node, source []byte) Text {
 		return tagged("ul")
 	case *ast.ListItem:
 		return tagged("li")
-	case *ast.FencedCodeBlock, *ast.CodeBlock:
-		return Text{{Tag: "pre", Content: string(n.Lines().Value(source))}}
+	case *ast.CodeBlock:
+		return Text{{Tag: "pre", Content: string(n.Value.Bytes(source))}}
 	case *ast.Emphasis:
-		return tagged([...]string{1: "em", 2: "strong"}[n.Level])
+		return tagged("em")
+	case *ast.Strong:
+		return tagged("strong")
 	case *ast.CodeSpan:
-		code := element{Tag: "code"}
-		for _, child := range children {
-			code.Content += child.Content
-		}
-		return Text{code}
+		return Text{{Tag: "code", Content: n.Value.Value(source)}}
 	case *ast.Link:
-		if url := unescape(n.Destination); strings.HasPrefix(url, "https://") || strings.HasPrefix(url, "http://") {
+		if url := n.Destination.Value(source); strings.HasPrefix(url, "https://") || strings.HasPrefix(url, "http://") {
 			return Text{{Tag: "a", URL: url, Children: children}}
 		}
-		return asWritten("[", n.Destination)
+		return asWritten("[", n.Destination.Bytes(source))
 	case *ast.Image:
-		return asWritten("![", n.Destination)
+		return asWritten("![", n.Destination.Bytes(source))
 	case *ast.Text:
 		return Text{{Content: contentOf(n, source)}}
 	}
@@ -88,17 +87,17 @@ func textOf(node ast.Node, source []byte) Text {
 
 // contentOf returns the characters of a node, with a space for a line break.
 func contentOf(n *ast.Text, source []byte) string {
-	if n.IsRaw() {
-		return strings.ReplaceAll(string(n.Value(source)), "\n", " ")
-	}
-	content := unescape(n.Value(source))
+	content := n.Value.Value(source)
 	if n.SoftLineBreak() || n.HardLineBreak() {
 		content += " "
 	}
 	return content
 }
 
-func unescape(escaped []byte) string { return string(util.UnescapePunctuations(escaped)) }
+// titleOf returns the text of a heading as it is written.
+func titleOf(h *ast.Heading, source []byte) string {
+	return string(text.NewLinesFromSegments(h.Source()).Bytes(source))
+}
 
 // Markdown returns the text with a blank line before each block.
 func (t Text) Markdown() string {

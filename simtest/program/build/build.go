@@ -128,7 +128,7 @@ func fetch(scratch, name, version string, tests bool) (dir string, err error) {
 		return "", err
 	}
 	// The module is to require no newer Go than its packages do, so that another toolchain can build it.
-	if _, err := g.run("mod", "edit", "-go="+strings.TrimPrefix(overlay.Releases()[0], "go")+".0"); err != nil {
+	if _, err := g.run("mod", "edit", "-go="+strings.TrimPrefix(overlay.Release(), "go")+".0"); err != nil {
 		return "", err
 	}
 	if _, err := g.run("get", fmt.Sprint("-t=", tests), name+"@"+version); err != nil {

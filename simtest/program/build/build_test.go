@@ -54,7 +54,7 @@ func read(t *testing.T, dir string) files {
 	return all
 }
 
-func goMod(path, more string) string { return "module " + path + "\n\ngo 1.26\n" + more }
+func goMod(path, more string) string { return "module " + path + "\n\ngo 1.27\n" + more }
 
 // publish has the go command find these modules, in version v1.0.0, and no others. Only caches of compiled code stay the user's.
 func publish(t *testing.T, modules map[string]files) {
@@ -217,7 +217,7 @@ func TestOwnFilesStay(t *testing.T) {
 		"lib/lib.x_linux.go": "//go:build unix\n// +build unix\n\npackage lib\nvar Name = `of the library`",
 	}
 	workspace := maps.Clone(module)
-	workspace["app/go.mod"], workspace["go.work"] = goMod("example.test/app", ""), "go 1.26\nuse (\napp\n\"./lib/\" // any spelling\n)\n"
+	workspace["app/go.mod"], workspace["go.work"] = goMod("example.test/app", ""), "go 1.27\nuse (\napp\n\"./lib/\" // any spelling\n)\n"
 	for _, f := range []files{module, workspace} {
 		dir := f.write(t, t.TempDir())
 		_, program := simulateBuild(t, filepath.Join(dir, "app"), run.ExitOK, "-tags", "mine", ".")

@@ -35,7 +35,7 @@ func (c *compilation) toolFlags() ([]string, error) {
 
 // coverTool returns the path of the compiled coverToolSource.
 func (c *compilation) coverTool() (string, error) {
-	files := map[string][]byte{"main.go": coverToolSource, "go.mod": []byte("module covertool\ngo 1.26\n")}
+	files := map[string][]byte{"main.go": coverToolSource, "go.mod": []byte("module covertool\ngo 1.27\n")}
 	dir, err := stored("cover-"+runtime.GOOS+"-"+runtime.GOARCH, "", files)
 	if err != nil {
 		return "", err

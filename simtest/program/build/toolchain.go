@@ -29,7 +29,7 @@ var announced sync.Map
 // patch was written for it. Otherwise it is the newest one that we know, and a notice goes to log.
 func (g *gocmd) prepareToolchain(name string, patch rootPatch, log io.Writer) (replaced map[string]string, err error) {
 	own := g.version
-	unfit := fmt.Errorf("this simulator builds guests with %s, and not yet with %s", strings.Join(overlay.Releases(), " and "), own)
+	unfit := fmt.Errorf("this simulator builds guests with %s, and not yet with %s", overlay.Release(), own)
 	if overlay.Knows(own) {
 		// Even a minor version can change a patched line.
 		replaced, unfit = g.patchToolchain(name, patch)

@@ -84,7 +84,7 @@ func testGoRaceCases(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	write("go.mod", "module cases\ngo 1.26\n")
+	write("go.mod", "module cases\ngo 1.27\n")
 	declaration := regexp.MustCompile(`(?m)^func (Test(No)?Race\w*)\(.*\n(\tt.Skip)?`)
 	var cases [][]string
 	for _, file := range slices.DeleteFunc(files, func(f string) bool { return filepath.Base(f) == "cgo_test.go" }) {

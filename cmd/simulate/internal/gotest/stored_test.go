@@ -48,7 +48,7 @@ func TestKeepAndRecheck(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	write("go.mod", "module counter\ngo 1.26\n")
+	write("go.mod", "module counter\ngo 1.27\n")
 	write("counter_test.go", string(source))
 	_, folder, _ := strings.Cut(simulateTest(t, "-run Loses -seeds 1-50", run.ExitSafety, "simulate keep "), "simulate keep ")
 

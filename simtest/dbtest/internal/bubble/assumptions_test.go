@@ -34,7 +34,7 @@ func TestStackHeaderNamesGoroutineAndBubble(t *testing.T) {
 	}
 }
 
-// Since Go 1.27 a header has the profiler's labels, unless the main module asks for an older Go.
+// A header has the profiler's labels, unless the main module asks for an older Go.
 func TestStackHeaderKeepsBubbleBesideLabels(t *testing.T) {
 	t.Setenv("GODEBUG", "tracebacklabels=1")
 	synctest.Test(t, func(t *testing.T) {

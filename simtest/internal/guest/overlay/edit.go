@@ -8,7 +8,6 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
-	"go/version"
 	"maps"
 	"slices"
 	"strings"
@@ -24,8 +23,6 @@ type edit struct {
 	decl     string
 	kind     editKind
 	old, new string
-	// from and until are the first and the last release that need the edit. Each may be empty.
-	from, until string
 }
 
 type editKind int
@@ -87,25 +84,6 @@ func (e edit) in(decl string) edit {
 	return e
 }
 
-// since returns the edit, limited to a release of Go and later ones.
-func (e edit) since(release string) edit {
-	e.from = release
-	return e
-}
-
-// upTo returns the edit, limited to a release of Go and earlier ones.
-func (e edit) upTo(release string) edit {
-	e.until = release
-	return e
-}
-
-// neededBy reports whether a release, such as "go1.27", needs the edit.
-func (e edit) neededBy(release string) bool {
-	tooOld := e.from != "" && version.Compare(release, e.from) < 0
-	tooNew := e.until != "" && version.Compare(release, e.until) > 0
-	return !tooOld && !tooNew
-}
-
 // MisfitError reports the edits that do not fit a standard library.
 type MisfitError struct {
 	Version  string   // of the library
@@ -119,11 +97,9 @@ func (e *MisfitError) Error() string {
 // apply makes the edits in files, to which it adds those that it has to read. It reports all edits
 // that do not fit at once, since that is the list of work for a new release.
 func apply(edits []edit, files map[string][]byte, goVersion string, read func(name string) ([]byte, error)) (map[string][]byte, error) {
-	byFile, release := map[string][]edit{}, nearestRelease(goVersion)
+	byFile := map[string][]edit{}
 	for _, e := range edits {
-		if e.neededBy(release) {
-			byFile[e.file] = append(byFile[e.file], e)
-		}
+		byFile[e.file] = append(byFile[e.file], e)
 	}
 	var problems []string
 	for _, name := range slices.Sorted(maps.Keys(byFile)) {

@@ -30,7 +30,6 @@ func fast()
 		{"wrapper", []edit{rename("f", "fast", "slow"), declare("f", "func fast() {}\n")}, "func slow()\n\nfunc fast() {}\n"},
 		{"text in one function", []edit{replace("f", "one()", "two()").in("T.Get")}, "{ return two() }\nfunc Get() int {\n\t// func one"},
 		{"each text", []edit{replaceAll("f", "return one", "return two")}, "two() }\nfunc Get() int {\n\t// func one() {\n\treturn two"},
-		{"releases", []edit{prepend("f", "Get", "a()").upTo(go126), prepend("f", "Get", "b()").since(go127)}, "Get() int { b();\n"},
 		{"ambiguous text", []edit{replace("f", "return one", "")}, `f: the file has the text that begins with "return one" 2 times`},
 		{"missing text", []edit{replaceAll("f", "key", "").in("Get")}, `f: Get has the text that begins with "key" 0 times`},
 		{"declaration in a comment", []edit{prepend("f", "one", "hook()")}, "f: one is not declared"},

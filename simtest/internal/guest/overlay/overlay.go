@@ -47,11 +47,9 @@ func edits() []edit {
 // handlerEdits write the panic of an HTTP handler to standard error, where the simulator looks for
 // it, wherever the server logs it.
 func handlerEdits() []edit {
-	const http2 = `sc.logf("http2: panic serving`
 	return []edit{
 		before("net/http/server.go", `c.server.logf("http: panic serving`, "simHandlerPanic(c.server.ErrorLog, c.remoteAddr, err, buf); "),
-		before("net/http/h2_bundle.go", http2, "simHandlerPanic(sc.hs.ErrorLog, sc.remoteAddrStr, e, buf); ").upTo(go126),
-		before("net/http/internal/http2/server.go", http2, "simHandlerPanic(sc.hs.ErrorLog(), sc.remoteAddrStr, e, buf); ").since(go127),
+		before("net/http/internal/http2/server.go", `sc.logf("http2: panic serving`, "simHandlerPanic(sc.hs.ErrorLog(), sc.remoteAddrStr, e, buf); "),
 	}
 }
 
@@ -67,10 +65,8 @@ func Standard(version string, read func(name string) ([]byte, error)) (map[strin
 		return nil, &MisfitError{version, []string{"syscall: " + err.Error()}}
 	}
 	maps.Copy(files, hookFiles())
-	if nearestRelease(version) != go126 { // HTTP/2 has a package of its own
-		const panics = "sim_wasip1.go"
-		files["net/http/internal/http2/"+panics] = bytes.Replace(files["net/http/"+panics], []byte("package http"), []byte("package http2"), 1)
-	}
+	const panics = "sim_wasip1.go" // HTTP/2 has a package of its own
+	files["net/http/internal/http2/"+panics] = bytes.Replace(files["net/http/"+panics], []byte("package http"), []byte("package http2"), 1)
 	return apply(edits(), files, version, read)
 }
 

@@ -73,15 +73,12 @@ func TestMisfits(t *testing.T) {
 
 func TestKnows(t *testing.T) {
 	for version, want := range map[string]bool{
-		Toolchain(): true, "go1.26.0": true, "go1.27rc1": true, "go1.26.8 X:nodwarf5": true, "go1.27.3-X:nodwarf5": true,
-		"go1.25.9": false, "go1.99.0": false, "devel go1.99-abcdef": false, "": false,
+		Toolchain(): true, "go1.27.0": true, "go1.27rc1": true, "go1.27.1 X:nodwarf5": true, "go1.27.3-X:nodwarf5": true,
+		"go1.26.8": false, "go1.99.0": false, "devel go1.99-abcdef": false, "": false,
 	} {
 		if Knows(version) != want {
 			t.Errorf("Knows(%q) is not %v", version, want)
 		}
-	}
-	if newest := Releases()[len(Releases())-1]; releaseOf(Toolchain()) != newest {
-		t.Errorf("%s is not of the newest release, %s", Toolchain(), newest)
 	}
 }
 

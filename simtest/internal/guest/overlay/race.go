@@ -40,7 +40,7 @@ func raceEdits() []edit {
 	}
 	// The wrappers of these have a directive of their own, and the compiler refuses a second one.
 	for _, name := range []string{"SwapUintptr", "CompareAndSwapUintptr", "StoreUintptr"} {
-		all = append(all, replace("sync/atomic/doc.go", "//go:linknamestd "+name+"\n", "\n").since(go127))
+		all = append(all, replace("sync/atomic/doc.go", "//go:linknamestd "+name+"\n", "\n"))
 	}
 	for _, f := range atomicFuncs() {
 		if f.hasPoint() {
