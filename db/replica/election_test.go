@@ -66,3 +66,16 @@ func TestNoResignationForADemotedVoter(t *testing.T) {
 		t.Error("the leader has stopped serving for a successor that is about to lose its vote")
 	}
 }
+
+// The message arrives after the promise has ended, and before the store's timer notices that.
+func TestLateMessageKeepsTheLapsedBinding(t *testing.T) {
+	r, _ := campaigning(t, 2)
+	leader := r.state.Desc.Replicas[1]
+	r.bound = binding{leader, 4, 7}
+	if r.bind(leader, 4) || r.isBound() || r.bound.epoch != 7 {
+		t.Errorf("the binding is %+v, so no election follows the end of the support", r.bound)
+	}
+	if r.bind(leader, 5) || r.bound.epoch != 0 {
+		t.Errorf("the binding %+v names an epoch of an earlier term", r.bound)
+	}
+}
