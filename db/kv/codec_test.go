@@ -145,6 +145,9 @@ func clearUnsent(v any) {
 	switch v := v.(type) {
 	case *Header:
 		v.CanRenewDeadline, v.RecordFirst = false, false
+		if v.Txn == nil {
+			v.Settled = 0
+		}
 		if v.Txn == nil || !v.Txn.MixedLevels {
 			v.Waited = 0
 		}

@@ -62,6 +62,9 @@ func TestFormats(t *testing.T) {
 		s.Skip("kv.Header", "Patient", "RecordFirst", "CanRenewDeadline") // they stay at the gateway
 		s.Skip("kv.BatchRequest", "ProxyTo")                              // db/kvclient encodes it
 		formats.Message(s, "batch request", DecodeBatchRequest, func(ba *BatchRequest) {
+			if ba.Txn == nil {
+				ba.Settled = 0
+			}
 			if ba.Txn == nil || !ba.Txn.MixedLevels {
 				ba.Waited = 0
 			}

@@ -352,6 +352,9 @@ const (
 	headerPolicyShift = 4 // three bits
 
 	headerNotBefore byte = 1 << 7
+
+	// settledPolicy takes the place of the wait policy if that follows the flags, together with Settled.
+	settledPolicy = 7
 )
 
 func (h *Header) extension() byte {
@@ -359,6 +362,9 @@ func (h *Header) extension() byte {
 		return 0
 	}
 	flags := byte(h.WaitPolicy) << headerPolicyShift
+	if h.isSettled() {
+		flags = settledPolicy << headerPolicyShift
+	}
 	if h.Txn != nil {
 		flags |= headerTxn
 	}
@@ -377,12 +383,17 @@ func (h *Header) extension() byte {
 	return flags
 }
 
+func (h *Header) isSettled() bool { return h.Txn != nil && h.Settled != 0 }
+
 func (h *Header) sizeExtension() int {
 	flags := h.extension()
 	if flags == 0 {
 		return 0
 	}
 	n := codec.SizeByte
+	if h.isSettled() {
+		n += codec.SizeByte + codec.SizeVarint(int64(h.Settled))
+	}
 	if h.Txn != nil {
 		n += h.Txn.Size()
 		if h.Txn.MixedLevels {
@@ -404,6 +415,9 @@ func (h *Header) appendExtension(b []byte) []byte {
 		return b
 	}
 	b = append(b, flags)
+	if h.isSettled() {
+		b = codec.AppendVarint(append(b, byte(h.WaitPolicy)), int64(h.Settled))
+	}
 	if h.Txn != nil {
 		b = h.Txn.Encode(b)
 		if h.Txn.MixedLevels {
@@ -422,6 +436,11 @@ func (h *Header) appendExtension(b []byte) []byte {
 func (h *Header) decodeExtension(r *codec.Reader) {
 	flags := r.Byte()
 	policy := flags &^ headerNotBefore >> headerPolicyShift
+	if policy == settledPolicy {
+		if policy, h.Settled = r.Byte(), r.Int32(); h.Settled == 0 || flags&headerTxn == 0 {
+			r.Fail(codec.ErrNotCanonical)
+		}
+	}
 	if flags == 0 || WaitPolicy(policy) >= numWaitPolicies {
 		r.Failf("kv: unknown flags of a batch %x", flags)
 		return

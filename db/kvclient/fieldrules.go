@@ -152,6 +152,9 @@ var sameEpochRules = fieldrule.Table[coordinator]{
 	fieldrule.Sticky("sent", func(c *coordinator) bool { return c.sent }),
 	fieldrule.Sticky("reads.saved", func(c *coordinator) bool { return c.reads.saved }),
 	fieldrule.Sticky("seq.stepping", func(c *coordinator) bool { return c.seq.stepping }),
+	fieldrule.Step("seq.pinned seq.isPinned", "only falls once it is set", func(a, b *coordinator) bool {
+		return !a.seq.isPinned || b.seq.isPinned && b.seq.pinned <= a.seq.pinned
+	}),
 	fieldrule.Monotonic("seq.last", func(c *coordinator) int32 { return c.seq.last }),
 	fieldrule.Step("txn.ReadTSFixed", "stays, and keeps the read timestamp", func(a, b *coordinator) bool {
 		return !a.txn.ReadTSFixed || b.txn.ReadTSFixed && (!a.sent || a.txn.ReadTS == b.txn.ReadTS)

@@ -18,6 +18,25 @@ type sequencer struct {
 
 	stepping bool
 	seen     int32 // by reads, if stepping
+	// pinned is the lowest number to which a read or a rollback may return, if isPinned is set.
+	pinned   int32
+	isPinned bool
+}
+
+// pin keeps the values that a number sees for the rest of the attempt, and returns it.
+func (l *sequencer) pin(seq int32) int32 {
+	if !l.isPinned || seq < l.pinned {
+		l.pinned, l.isPinned = seq, true
+	}
+	return seq
+}
+
+// settled returns the kv.Header.Settled of the next batch.
+func (l *sequencer) settled() int32 {
+	if l.isPinned {
+		return min(l.seen, l.pinned)
+	}
+	return l.seen
 }
 
 // step has reads see the writes up to now alone.
@@ -27,7 +46,7 @@ func (l *sequencer) step() { l.stepping, l.seen = true, l.last }
 func (l *sequencer) snapshot() int32 {
 	l.last = max(l.last, 1) // 0 is that of reads without a number
 	l.step()
-	return l.seen
+	return l.pin(l.seen)
 }
 
 // Send implements kv.Sender.
@@ -41,7 +60,7 @@ func (l *sequencer) Send(t env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
 		switch {
 		case r.Method().Intents() || r.Method() == kv.EndTxn:
 			l.last++
-			seq = l.last
+			seq, ba.Settled = l.last, l.settled()
 		case r.Seq() > 0:
 			seq = r.Seq() // of a snapshot
 		case l.stepping:
@@ -56,7 +75,7 @@ func (l *sequencer) Send(t env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
 func (l *sequencer) rollbackTo(int32) {}
 
 // restarted begins anew with the epoch.
-func (l *sequencer) restarted(bool) { l.last, l.seen = 0, 0 }
+func (l *sequencer) restarted(bool) { l.last, l.seen, l.isPinned = 0, 0, false }
 
 // with is a batch like ba of other requests, and with a copy of its transaction.
 func with(ba *kv.BatchRequest, requests []kv.Request) *kv.BatchRequest {

@@ -33,7 +33,7 @@ func (w *Writer) applyTxn(k keys.Key, readTS hlc.Timestamp, st *standing, reads 
 		next.Txn.WriteTS = t.WriteTS.Forward(in.Txn.WriteTS)
 		if in.Txn.Epoch == t.Epoch {
 			prior, own = in.at(t.Sequence-1, t.IgnoredSeqs, st.prov)
-			next.History, next.ends = in.past(t.IgnoredSeqs, st.prov), in.ends
+			next.History, next.ends = withoutSettled(in.past(t.IgnoredSeqs, st.prov), w.Settled), in.ends
 		}
 	}
 	if !own {
@@ -66,6 +66,26 @@ func (w *Writer) applyTxn(k keys.Key, readTS hlc.Timestamp, st *standing, reads 
 	}
 	w.replace(k, st, rec, v)
 	return prior, nil
+}
+
+// replacesOwnValue reports whether the next write follows a valid write of the same transaction. It then needs
+// no committed version, which lies behind one tombstone for each time that the intent has moved.
+func (w *Writer) replacesOwnValue(rec *Record) bool {
+	t := w.Txn
+	if t == nil {
+		return false
+	}
+	in := rec.intentOf(t.ID)
+	return in != nil && in.Txn.Epoch == t.Epoch && in.Txn.Sequence < t.Sequence && !t.SeqIgnored(in.Txn.Sequence)
+}
+
+// withoutSettled drops the values that a later one up to a settled sequence number hides. Otherwise each
+// write of a key would copy all earlier ones.
+func withoutSettled(history []Past, settled int32) []Past {
+	for len(history) > 1 && history[1].Sequence <= settled {
+		history = history[1:]
+	}
+	return history
 }
 
 // replay answers a write that was executed already: with the same answer, if it is
