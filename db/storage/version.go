@@ -131,21 +131,28 @@ func (l *layout) apply(e *edit) error {
 		}
 		l.levels[a.level] = append(own(a.level), a.tableMeta)
 	}
-	return l.check()
+	return l.check(copied, e.added)
 }
 
-// check sorts the levels and verifies that they are sorted runs.
-func (l *layout) check() error {
-	seen := map[uint64]bool{}
-	for n := range l.levels {
-		tables := l.levels[n]
-		sort.Slice(tables, func(i, j int) bool { return tableLess(n, &tables[i], &tables[j]) })
-		for i, t := range tables {
-			if seen[t.num] {
+// check sorts the levels that an edit has changed, and verifies that they are sorted runs and that each
+// added table is there once.
+func (l *layout) check(changed [numLevels]bool, added []placedTable) error {
+	seen := make(map[uint64]bool, len(added))
+	for _, a := range added {
+		seen[a.num] = false
+	}
+	for n, tables := range l.levels {
+		if changed[n] {
+			sort.Slice(tables, func(i, j int) bool { return tableLess(n, &tables[i], &tables[j]) })
+		}
+		for i := range tables {
+			t := &tables[i]
+			if again, isAdded := seen[t.num]; again {
 				return fmt.Errorf("%w: table %d is there twice", errEdit, t.num)
+			} else if isAdded {
+				seen[t.num] = true
 			}
-			seen[t.num] = true
-			if n > 0 && i > 0 && bytes.Compare(tables[i-1].hi, t.lo) > 0 {
+			if changed[n] && n > 0 && i > 0 && bytes.Compare(tables[i-1].hi, t.lo) > 0 {
 				return fmt.Errorf("%w: tables %d and %d of level %d overlap", errEdit, tables[i-1].num, t.num, n)
 			}
 		}
