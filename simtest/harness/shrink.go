@@ -12,18 +12,25 @@ import (
 	"simulacrum/simtest/spec"
 )
 
-// Shrink implements run.Runner. It pins the request's run, shrinks that scenario, and records the origin of the result.
+// Shrink implements run.Runner. It pins the request's run, shrinks that scenario, and records the origin of
+// the result. If the time of the failure is known, it does not execute the rest of that run.
 func (r Runner) Shrink(q run.Request, goesOn func() bool, same func(*run.Result) bool) (run.Shrunk, error) {
 	setup, system, err := r.Prepare(q)
 	if err != nil {
 		return run.Shrunk{}, err
 	}
-	original, first, err := executeTrial(setup, Options{Watchdog: q.Watchdog})
+	original, first, err := executeTrial(setup, Options{Watchdog: q.Watchdog, Until: sim.Time(shrink.Horizon(q.FailsAt))})
+	if err == nil && q.FailsAt > 0 && !same(Summarize(q, original)) {
+		// Some checks need the whole run. A setup serves only one.
+		if setup, system, err = r.Prepare(q); err == nil {
+			original, first, err = executeTrial(setup, Options{Watchdog: q.Watchdog})
+		}
+	}
 	if err != nil {
 		return run.Shrunk{}, err
 	}
 	goal := shrink.GoalOf(Summarize(q, original), setup.Known(q))
-	first.At = max(first.At, evidentAt(goal.Finding))
+	first.At = max(first.At, shrink.EvidentAt(goal.Finding))
 	origin := setup.StoredOrigin() // it selects a check of a recorded session
 	execute := func(s *spec.Scenario, until time.Duration) shrink.Trial {
 		candidate, err := system.Prepare(s.Clone(), q)
@@ -37,7 +44,7 @@ func (r Runner) Shrink(q run.Request, goesOn func() bool, same func(*run.Result)
 		}
 		result := Summarize(q, o)
 		t.Fails = same(result)
-		t.At = max(t.At, evidentAt(goal.Match(result)))
+		t.At = max(t.At, shrink.EvidentAt(goal.Match(result)))
 		return t
 	}
 	whole := original.Pin(setup.Network) // with the probes that wildcards have chosen
@@ -63,15 +70,6 @@ func (r Runner) Shrink(q run.Request, goesOn func() bool, same func(*run.Result)
 	}
 	least.Origin = o.Origin(run.Request{Reference: q.Reference}, Summarize(q, o))
 	return run.Shrunk{Text: least.String(), Story: shrink.Describe(whole, x.Least())}, nil
-}
-
-// evidentAt returns when a violation of safety became evident, or 0. It is later than the run's first
-// violation if that one is known.
-func evidentAt(f *run.Finding) time.Duration {
-	if f == nil || f.Exit != run.ExitSafety {
-		return 0
-	}
-	return time.Duration(f.At)
 }
 
 // executeTrial executes a run and finds the time of its first safety violation. The caller sets Fails.

@@ -65,6 +65,8 @@ type Request struct {
 	// ShrinkJobs is the number of concurrent runs in Runner.Shrink. Above 1, its argument same is
 	// called concurrently.
 	ShrinkJobs int
+	// FailsAt is the time at which the violation that Runner.Shrink must keep became evident, or 0.
+	FailsAt time.Duration
 	// Known are the findings that reports and shrinkers pass over, besides those that the scenario names.
 	Known Known
 	// Waive adds to the waivers of the scenario.

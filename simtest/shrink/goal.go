@@ -2,6 +2,7 @@ package shrink
 
 import (
 	"slices"
+	"time"
 
 	"simulacrum/checker/graph"
 	"simulacrum/simtest/run"
@@ -55,4 +56,13 @@ func (g Goal) IsMet(r *run.Result) bool {
 	checks := FailedChecks(g.original)
 	isShared := func(check string) bool { return slices.Contains(checks, check) }
 	return r.Exit == g.original.Exit && (len(checks) == 0 || slices.ContainsFunc(FailedChecks(r), isShared))
+}
+
+// EvidentAt returns when a violation of safety became evident, or 0. It is later than the run's first
+// violation if that one is known.
+func EvidentAt(f *run.Finding) time.Duration {
+	if f == nil || f.Exit != run.ExitSafety {
+		return 0
+	}
+	return time.Duration(f.At)
 }

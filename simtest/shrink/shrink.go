@@ -75,6 +75,7 @@ func leastOf(c *output.Console, runner run.Runner, q run.Request, isStored bool,
 	}
 	description, _ := run.Describe(runner, q) // a runner need not be a Describer
 	goal := GoalOf(whole, q.Known.With(description.Known...))
+	q.FailsAt = EvidentAt(goal.Finding)
 	start, runs := c.Now(), 0
 	var mu sync.Mutex
 	least, err := runner.Shrink(q, goesOn, func(r *run.Result) bool {

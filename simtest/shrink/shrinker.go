@@ -12,6 +12,15 @@ import (
 // minSlack is the least time after the violation within which a smaller run may fail.
 const minSlack = 2 * time.Second
 
+// Horizon returns the time by which a smaller run must repeat a violation at the given time. It returns 0
+// for 0, which stands for an unknown time.
+func Horizon(at time.Duration) time.Duration {
+	if at == 0 {
+		return 0
+	}
+	return at + max(minSlack, at/4)
+}
+
 // Trial is the result of running a scenario.
 type Trial struct {
 	// Fails is set if the run fails like the original one.
@@ -69,7 +78,7 @@ func (x *Shrinker) Until() time.Duration {
 // Accept makes a failing scenario the smallest one, and moves the horizon up to its violation.
 func (x *Shrinker) Accept(s *spec.Scenario, t Trial) {
 	x.least, x.trial = s, t
-	horizon := t.At + max(minSlack, t.At/4)
+	horizon := Horizon(t.At)
 	if t.At == 0 || x.horizon > 0 && horizon > x.horizon*4/5 { // a small gain is not worth the extra run
 		return
 	}
