@@ -41,7 +41,7 @@ type bulkCost struct{ copy, index time.Duration }
 // measureBulk loads a table by COPY and indexes it, in simulate serve and in PostgreSQL.
 func measureBulk(binary string) error {
 	var ours bulkCost
-	err := serve(binary, threeNodes, "cockroachdb", func(url string, pid int) (err error) {
+	_, err := serve(binary, threeNodes, "cockroachdb", func(url string, pid int) (err error) {
 		// The pause lets intent resolution, compactions and statistics finish, so that they count.
 		ours, err = loadAndIndex(url, pid, bulkRows, "SELECT pg_sleep(5)")
 		return err
@@ -63,18 +63,19 @@ func measureBulk(binary string) error {
 	return nil
 }
 
-// serve calls use with a new simulate serve. scenario is the text of a scenario, or empty for the default.
-func serve(binary, scenario, dialect string, use func(url string, pid int) error) error {
+// serve calls use with a new simulate serve, and returns the ended process. scenario is the text of a scenario,
+// or empty for the default.
+func serve(binary, scenario, dialect string, use func(url string, pid int) error) (*os.ProcessState, error) {
 	dir, err := os.MkdirTemp("", "serve")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer os.RemoveAll(dir)
 	cmd := exec.Command(binary, "serve", "-dialect", dialect, "-pace", "fast", "-listen", "127.0.0.1:0", "-out", dir)
 	if scenario != "" {
 		path := filepath.Join(dir, "scenario.toml")
 		if err := os.WriteFile(path, []byte(scenario), 0o644); err != nil {
-			return err
+			return nil, err
 		}
 		cmd.Args = append(cmd.Args, "-scenario", path)
 	}
@@ -84,7 +85,7 @@ func serve(binary, scenario, dialect string, use func(url string, pid int) error
 		err = cmd.Start()
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	line, _ := bufio.NewReader(stdout).ReadString('\n')
 	if _, url, ok := strings.Cut(strings.TrimSpace(line), "psql "); ok {
@@ -94,7 +95,7 @@ func serve(binary, scenario, dialect string, use func(url string, pid int) error
 	}
 	err = errors.Join(err, cmd.Process.Kill()) // the checks at the end of a session are not measured
 	_ = cmd.Wait()                             // reports the kill
-	return err
+	return cmd.ProcessState, err
 }
 
 // loadAndIndex measures the processor time of a server, whose processes descend from pid. Each step

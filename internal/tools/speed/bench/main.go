@@ -28,6 +28,7 @@ var measurements = map[string]func(binary string) error{
 	"pgbench":    measurePgbench,
 	"proxy":      measureProxy,
 	"regress":    measureRegress,
+	"scaling":    measureScaling,
 	"schema":     measureSchema,
 }
 
@@ -36,14 +37,14 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: bench", strings.Join(slices.Sorted(maps.Keys(measurements)), "|"))
 		os.Exit(2)
 	}
-	if err := run(measurements[os.Args[1]]); err != nil {
+	if err := withCommand(measurements[os.Args[1]]); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
 		os.Exit(1)
 	}
 }
 
-// run builds simulate in a temporary folder, and makes a measurement with it.
-func run(measure func(binary string) error) error {
+// withCommand builds simulate in a temporary folder, and makes a measurement with it.
+func withCommand(measure func(binary string) error) error {
 	if err := process.RequireUnix("a measurement"); err != nil {
 		return err
 	}

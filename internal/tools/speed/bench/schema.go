@@ -31,7 +31,7 @@ func measureSchema(binary string) error {
 		return nil
 	}
 	for _, c := range []struct{ name, scenario string }{{"three nodes", threeNodes}, {"nine nodes", ""}} {
-		err := serve(binary, c.scenario, "postgresql", func(url string, pid int) error { return load(c.name, url, pid) })
+		_, err := serve(binary, c.scenario, "postgresql", func(url string, pid int) error { return load(c.name, url, pid) })
 		if err != nil {
 			return err
 		}
