@@ -88,6 +88,15 @@ sweep_all() {
   grep '^traces ' "$out.txt" | tee "$out.traces"
 }
 
+# check_events NAME fails if a run of sweep_all has twice the events that scenarios/costs.txt records.
+check_events() {
+  sed -E 's/^\{"trial":\{"scenario":"([^"]*)".*"events":([0-9]+),"virtual_ns".*/\1 \2/' "$scratch/$1"/sweep-*.jsonl |
+    awk 'NR == FNR { recorded[$1] = $2; next }
+      !($1 in recorded) || $2 >= 2 * recorded[$1] { print $1 " has " $2 " events; recorded: " recorded[$1]; bad = 1 }
+      END { exit bad }' scenarios/costs.txt - ||
+    fail "a scenario's cost has doubled, or is not recorded: see scenarios/costs.txt"
+}
+
 # same_traces NAME NAME WHAT compares two sweeps of sweep_all, and prints the runs that differ.
 same_traces() {
   cmp -s "$scratch/$1.traces" "$scratch/$2.traces" && return
