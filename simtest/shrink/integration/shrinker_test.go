@@ -1,4 +1,4 @@
-package shrink_test
+package integration
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package kvclient_test
+package integration
 
 import (
 	"errors"

@@ -1,4 +1,4 @@
-package pgwire_test
+package integration
 
 import (
 	"testing"
