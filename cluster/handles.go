@@ -112,8 +112,7 @@ func (h *kvHandle) beginStatement(t env.Task) error {
 }
 
 func (h *kvHandle) Classify(err error) driver.ErrorKind {
-	var condition *driver.ConditionError
-	if errors.As(err, &condition) {
+	if _, ok := errors.AsType[*driver.ConditionError](err); ok {
 		return driver.ErrorCondition
 	}
 	switch e := kv.AsError(err); {

@@ -53,8 +53,7 @@ func (s *SQLSession) statement(t env.Task, sql string, args []any) (driver.SQLRe
 			err = s.conn.Run(t, sql, &r, datums(args)...)
 		}
 	}
-	var e *sqlstate.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*sqlstate.Error](err); ok {
 		return driver.SQLResult{}, &driver.SQLError{Code: string(e.Code), Err: err}
 	}
 	if err != nil {

@@ -133,8 +133,7 @@ func (c *Commands) experiment(a *arguments, quick bool) (int, error) {
 		}
 	}
 	if err := c.writeVariants(d, r, o, quick, folder); err != nil {
-		var usage *run.UsageError
-		if errors.As(err, &usage) {
+		if _, ok := errors.AsType[*run.UsageError](err); ok {
 			err = &run.UsageError{File: a.names[0], What: err.Error()}
 		}
 		return 0, err

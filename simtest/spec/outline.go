@@ -236,8 +236,7 @@ var (
 
 // syntaxError converts an error of the decoder to an *Error.
 func syntaxError(err error) error {
-	var at toml.ParseError
-	if errors.As(err, &at) {
+	if at, ok := errors.AsType[toml.ParseError](err); ok {
 		message := strings.TrimPrefix(cmp.Or(at.Message, at.Error()), "toml: ")
 		return &Error{Line: max(1, at.Position.Line), Err: errors.New(message)}
 	}

@@ -34,8 +34,7 @@ func (e *Error) Unwrap() error { return e.Err }
 
 // InFile returns an error of Parse with the name of its file.
 func InFile(file string, err error) error {
-	var at *Error
-	if errors.As(err, &at) {
+	if at, ok := errors.AsType[*Error](err); ok {
 		return &Error{File: file, Line: at.Line, Err: at.Err}
 	}
 	return &Error{File: file, Err: err}

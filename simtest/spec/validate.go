@@ -182,8 +182,7 @@ func (s *Scenario) validateFaults() (toml.Key, error) {
 // parsePlanLine parses one line of a plan and checks it against a topology.
 func parsePlanLine(line string, places nemesis.Topology) (*nemesis.Plan, error) {
 	p, err := nemesis.ParsePlan(line)
-	var bad *nemesis.LineError
-	if errors.As(err, &bad) {
+	if bad, ok := errors.AsType[*nemesis.LineError](err); ok {
 		return nil, bad.Err
 	} else if err != nil {
 		return nil, err

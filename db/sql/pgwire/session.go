@@ -132,8 +132,7 @@ func (x *session) sendNotifications() error {
 
 // disconnect reports to the client why its connection ends, if the reason is a SQL error.
 func (x *session) disconnect(reason error) {
-	var e *sqlstate.Error
-	if errors.As(reason, &e) {
+	if e, ok := errors.AsType[*sqlstate.Error](reason); ok {
 		x.out.sendError("FATAL", e)
 		x.out.flush()
 	}

@@ -64,8 +64,7 @@ func (c *Conn) CopyFrom(sql string, data io.Reader) (Result, error) {
 // finish adds the notices to a result and converts the server's error.
 func (c *Conn) finish(r Result, err error) (Result, error) {
 	r.Notices, c.notices = c.notices, nil
-	var e *pgconn.PgError
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return r, &sqlstate.Error{Code: sqlstate.Code(e.Code), Message: e.Message, Detail: e.Detail, Hint: e.Hint, Position: int(e.Position), Constraint: e.ConstraintName}
 	}
 	return r, err

@@ -81,11 +81,9 @@ func newProc(w *World, name, dir string) *Proc {
 
 // spawn runs a goroutine that World.Close waits for.
 func (p *Proc) spawn(fn func()) {
-	p.world.all.Add(1)
-	go func() {
-		defer p.world.all.Done()
+	p.world.all.Go(func() {
 		fn()
-	}()
+	})
 }
 
 func (p *Proc) begin(main func(env.Env)) {

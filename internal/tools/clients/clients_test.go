@@ -43,8 +43,7 @@ func TestClients(t *testing.T) {
 			ctx, cancel := context.WithTimeout(context.Background(), 30*time.Minute)
 			defer cancel()
 			r, err := Run(ctx, c, Options{Scratch: scratch, Testdata: testdata, Dir: t.TempDir(), Seed: 5})
-			var missing *ErrMissing
-			if errors.As(err, &missing) {
+			if missing, ok := errors.AsType[*ErrMissing](err); ok {
 				t.Skip(missing)
 			}
 			if err != nil {

@@ -111,8 +111,7 @@ func skewed(results string) bool {
 
 // unreadable says why there is nothing to read, without the path and the system call.
 func unreadable(err error) error {
-	var p *fs.PathError
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*fs.PathError](err); ok {
 		err = p.Err
 	}
 	return fmt.Errorf("cannot be read: %w", err)

@@ -43,8 +43,7 @@ func (g *gocmd) run(args ...string) (string, error) {
 	var out, errs bytes.Buffer
 	c.Stdout, c.Stderr = &out, &errs
 	err := c.Run()
-	var ended *exec.ExitError
-	if errors.As(err, &ended) {
+	if _, ok := errors.AsType[*exec.ExitError](err); ok {
 		return out.String(), errors.New(strings.TrimSpace(errs.String()))
 	} else if err != nil {
 		return "", fmt.Errorf("the go command: %w; install Go, and have it in PATH", err)

@@ -112,8 +112,7 @@ func (w *orders) Once(t env.Task, c *driver.Client) driver.Outcome {
 		x.Count(j.Kind.String())
 		wrong, err := j.Run(statementsOf(t, x))
 		x.Contradictions = append(x.Contradictions, wrong...)
-		var missing *tpcc.Missing
-		if errors.As(err, &missing) {
+		if missing, ok := errors.AsType[*tpcc.Missing](err); ok {
 			x.Contradictions = append(x.Contradictions, missing.Error())
 		}
 		if errors.Is(err, tpcc.ErrUnused) {

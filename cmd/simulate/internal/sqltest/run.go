@@ -288,8 +288,7 @@ func sameError(pattern string, err error) bool {
 // whole is an error as CockroachDB's test program matches it: with its detail and hint.
 func whole(err error) string {
 	text := "pq: " + err.Error()
-	var e *sqlstate.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*sqlstate.Error](err); ok {
 		if e.Detail != "" {
 			text += "\nDETAIL: " + e.Detail
 		}
@@ -301,8 +300,7 @@ func whole(err error) string {
 }
 
 func describe(err error) string {
-	var e *sqlstate.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*sqlstate.Error](err); ok {
 		return fmt.Sprintf("ERROR: %s (%s)", e.Message, e.Code)
 	}
 	return err.Error()
