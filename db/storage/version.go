@@ -135,7 +135,7 @@ func (l *layout) apply(e *edit) error {
 }
 
 // check sorts the levels that an edit has changed, and verifies that they are sorted runs and that each
-// added table is there once.
+// added table occurs once.
 func (l *layout) check(changed [numLevels]bool, added []placedTable) error {
 	seen := make(map[uint64]bool, len(added))
 	for _, a := range added {

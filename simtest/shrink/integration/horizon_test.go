@@ -22,7 +22,7 @@ func TestOnlyTheFirstRunGoesOnAfterTheFailure(t *testing.T) {
 			return err
 		}
 		op := c.Begin("n1", history.Action{F: history.Read, Key: "x"})
-		op.Actions[0].Result = history.Int(7) // nobody has written it
+		op.Actions[0].Result = history.Int(7) // no client has written it
 		c.OK(op)
 		if task.Sleep(40*time.Second) == nil && !c.Done() {
 			longRuns.Add(1)
