@@ -54,7 +54,8 @@ func checkMVCC(t env.Task, s *scratchStore, choices *swarm.Choices, draw func(n 
 	var b storage.Batch
 	b.DeleteRange(mvcc.EncodeSpan(allKeys()))
 	s.engine.Commit(&b, false, nil)
-	m := &machine{task: t, process: s.env, eng: s.engine, draw: draw, model: txnModel{}, span: allKeys(), spread: 30, keys: []string{"b", "b\x00", "\x01", "c", "d"}}
+	m := &machine{task: t, process: s.env, eng: s.engine, draw: draw, model: txnModel{}, settled: map[txnEpoch]int32{},
+		span: allKeys(), spread: 30, keys: []string{"b", "b\x00", "\x01", "c", "d"}}
 	choices.BeginRound()
 	source := func(name string) func(int) int { return choices.Source(name, func(n int) int { return draw(n, name) }) }
 	m.keys = m.keys[:1+source("keys")(len(m.keys))]
@@ -65,7 +66,7 @@ func checkMVCC(t env.Task, s *scratchStore, choices *swarm.Choices, draw func(n 
 	mix := drawMix(source("weights"), []action{
 		{6, m.txnWrite}, {2, m.plainWrite}, {4, m.replay}, {2, m.deleteRange}, {2, m.acquire}, {2, m.rollback}, {1, m.restart},
 		{2, m.move}, {5, m.resolve}, {2, m.resolveLate}, {1, m.collect}, {3, m.get}, {4, m.scan}, {2, m.refresh}, {2, m.query},
-		{2, func() { m.readFromFailingDisk(s.fs) }}, {1, m.abandonWrite}, {1, m.fence},
+		{2, func() { m.readFromFailingDisk(s.fs) }}, {1, m.abandonWrite}, {1, m.fence}, {1, m.settle},
 	})
 	for n := 1 + draw(maxLogged, "calls"); calls < n && m.err == nil; calls++ {
 		mix[draw(len(mix), "action")]()
@@ -85,11 +86,12 @@ type machine struct {
 	model   txnModel
 	keys    []string
 	txns    []*kv.Txn
-	seqs    []int32         // the last sequence number of each transaction
-	done    []operation     // the successful writes of transactions
-	by      []int           // the transaction of each of done
-	records []kv.LockUpdate // earlier states of the transactions, which a pusher may have read
-	copies  []func()        // each repeats an earlier request of a transaction, as it was sent
+	seqs    []int32            // the last sequence number of each transaction
+	done    []operation        // the successful writes of transactions
+	by      []int              // the transaction of each of done
+	records []kv.LockUpdate    // earlier states of the transactions, which a pusher may have read
+	copies  []func()           // each repeats an earlier request of a transaction, as it was sent
+	settled map[txnEpoch]int32 // see kv.Header.Settled
 	stats   mvcc.Stats
 	span    keys.Span     // contains keys, and nothing else that the engine stores
 	floor   hlc.Timestamp // drawn timestamps are above it, by at most spread

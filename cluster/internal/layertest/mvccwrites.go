@@ -126,7 +126,7 @@ func (m *machine) execute(n int, op operation) outcome {
 // writeAs makes a write of t, and compares its outcome with the model.
 func (m *machine) writeAs(t *kv.Txn, op operation) outcome {
 	local := m.local()
-	w := &mvcc.Writer{Local: local, Txn: t}
+	w := &mvcc.Writer{Local: local, Txn: t, Settled: m.settled[txnEpochOf(t)]}
 	got := outcomeOf(m.commit(w, func(w *mvcc.Writer) error { return do(w, &op, t.ReadTS) }))
 	k := m.model.key(op.key)
 	want := k.write(t, t.ReadTS, local, &op)
@@ -218,10 +218,11 @@ func (m *machine) acquireAs(t *kv.Txn, name string, s kv.LockStrength) {
 
 func (m *machine) rollback() {
 	n := m.draw(len(m.txns), "txn")
-	if m.seqs[n] == 0 {
+	settled := m.settled[txnEpochOf(m.txns[n])]
+	if m.seqs[n] <= settled {
 		return
 	}
-	from := int32(m.draw(int(m.seqs[n]), "savepoint")) + 1
+	from := settled + int32(m.draw(int(m.seqs[n]-settled), "savepoint")) + 1
 	m.txns[n].IgnoredSeqs = kv.AddIgnored(m.txns[n].IgnoredSeqs, kv.SeqRange{Start: from, End: m.seqs[n]})
 	m.seqs[n]++
 	m.log("txn %d rolls back %v", n+1, m.txns[n].IgnoredSeqs)

@@ -123,6 +123,7 @@ func TestEvaluationDrawsEveryOption(t *testing.T) {
 		"they matter to triggers that succeed, as in the scenario replication": "MergeTrigger.Subsumed RangeDescriptor.NextReplicaID RangeDescriptor.Replicas " +
 			"ReplicaDescriptor.NodeID ReplicaDescriptor.ReplicaID ReplicaDescriptor.StoreID ReplicaDescriptor.Type Learner NonVoter VoterDemoting VoterIncoming VoterOutgoing",
 		"not modelled; the scenario mvcc checks the history of rows": "GetRequest.Row",
+		"not modelled; the scenario mvcc settles writes":             "Header.Settled",
 		"not modelled; the workload sequence uses counters":          "Input.Counters Counter",
 		"only records and responses have them":                       "Txn.InFlight Txn.LockSpans KeyValue.Timestamp LockIntent",
 		"each input needs it":                                        "Input.Batch",
