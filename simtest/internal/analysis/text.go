@@ -54,6 +54,9 @@ func textOf(node ast.Node, source []byte) Text {
 	}
 	switch n := node.(type) {
 	case *ast.Paragraph:
+		if list, ok := n.Parent().Parent().(*ast.List); ok && list.IsTight {
+			return children
+		}
 		return tagged("p")
 	case *ast.Heading:
 		return tagged("h4")
