@@ -16,12 +16,13 @@ import (
 func TestReplayAt(t *testing.T) {
 	soak.Slow(t)
 	dir := t.TempDir()
-	stopped, err := runner.Scenarios{}.Run(run.Request{Scenario: "contention", Seed: 1, AsWritten: true, Until: 8 * time.Second, Out: dir})
+	// The first transfer of a lease comes later. It would empty the lock table.
+	stopped, err := runner.Scenarios{}.Run(run.Request{Scenario: "contention", Seed: 1, AsWritten: true, Until: 6 * time.Second, Out: dir})
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, code := simulate(".now\n.leases r2\n.raft r2\n.locks\n.txns\n.now\nSELECT 41 + 1;\n", "-at", "T+8s", dir)
-	if now := fmt.Sprintf("T+8.000s, after event %d\n", stopped.Events); code != 0 || strings.Count(out, now) != 2 {
+	out, code := simulate(".now\n.leases r2\n.raft r2\n.locks\n.txns\n.now\nSELECT 41 + 1;\n", "-at", "T+6s", dir)
+	if now := fmt.Sprintf("T+6.000s, after event %d\n", stopped.Events); code != 0 || strings.Count(out, now) != 2 {
 		t.Errorf("exit %d, want 0 and twice %q", code, now)
 	}
 	for _, want := range []string{`r2 .* valid .* lease \d`, `r2/\d+ leader term`, `storage .* intent of`, `lock table .* held by`, ` pending `, ` 42\n`} {

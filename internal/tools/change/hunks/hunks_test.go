@@ -7,6 +7,9 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
+	"io"
+	"os"
+	"os/exec"
 	"strings"
 	"testing"
 )
@@ -46,10 +49,19 @@ type stubs struct{ set *token.FileSet }
 
 func (s stubs) Import(path string) (*types.Package, error) {
 	if path != "tap" {
-		return importer.ForCompiler(s.set, "source", nil).Import(path)
+		return importer.ForCompiler(s.set, "gc", openExportData).Import(path)
 	}
 	f, _ := parser.ParseFile(s.set, "tap.go", "package tap; var Old, Decided func(int) bool", 0)
 	return new(types.Config).Check(path, s.set, []*ast.File{f}, nil)
+}
+
+// openExportData asks the go command, since a test that is built with -trimpath does not know GOROOT.
+func openExportData(path string) (io.ReadCloser, error) {
+	file, err := exec.Command("go", "list", "-export", "-f", "{{.Export}}", path).Output()
+	if err != nil {
+		return nil, err
+	}
+	return os.Open(strings.TrimSpace(string(file)))
 }
 
 // typeCheck fails unless the sources compile, and returns their text.
