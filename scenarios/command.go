@@ -10,6 +10,7 @@ import (
 	_ "github.com/mattn/go-runewidth"
 	_ "github.com/peterh/liner"
 	_ "github.com/tetratelabs/wazero"
+	_ "github.com/yuin/goldmark/v2/ast"
 	_ "golang.org/x/mod/modfile"
 	_ "golang.org/x/tools/go/analysis"
 )
