@@ -13,7 +13,7 @@ import (
 )
 
 // Shrink implements run.Runner. It pins the request's run, shrinks that scenario, and records the origin of
-// the result. If the time of the failure is known, it does not execute the rest of that run.
+// the result. It stops that run soon after q.FailsAt, if that part fails in the same way.
 func (r Runner) Shrink(q run.Request, goesOn func() bool, same func(*run.Result) bool) (run.Shrunk, error) {
 	setup, system, err := r.Prepare(q)
 	if err != nil {
