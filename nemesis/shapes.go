@@ -44,7 +44,7 @@ func (s PlanShape) Draw(rng *rand.Rand, b Bounds) *Plan {
 // shape needs. It returns the new end of the window.
 func (s PlanShape) DrawExtended(rng *rand.Rand, b Bounds) (*Plan, time.Duration) {
 	// An idle minute costs less in a small cluster, which therefore gets more faults.
-	const lastingTime, maxTurns, nodeTime = 2 * time.Minute, 10, 20 * time.Minute
+	const lastingTime, maxTurns, nodeTime = time.Minute, 6, 10 * time.Minute
 	stormEnd := b.To
 	switch s {
 	case OneAtATime:
@@ -52,7 +52,7 @@ func (s PlanShape) DrawExtended(rng *rand.Rand, b Bounds) (*Plan, time.Duration)
 		affordable := nodeTime / time.Duration(max(len(b.Model.Topology.Nodes), 1)) / turn
 		b.To = max(b.To, b.givenEnd()+turn*min(maxTurns, max(1, affordable)))
 	case Lasting:
-		b.To += max(min(lastingTime, 12*b.Failover), 3*b.Failover).Truncate(time.Millisecond)
+		b.To += max(min(lastingTime, 6*b.Failover), 3*b.Failover).Truncate(time.Millisecond)
 	}
 	return s.draw(rng, b, stormEnd), b.To
 }
