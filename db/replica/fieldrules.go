@@ -20,16 +20,21 @@ type RuleObserver interface {
 	RuleBroken(description string)
 }
 
-// checkStep checks how r has changed since the previous call.
+// checkStep checks how r has changed since the previous call. Most steps apply no command, and skip
+// the rules of the applied state.
 func (r *Replica) checkStep() {
 	if r.cfg.ruleObserver() == nil {
 		return
 	}
-	if r.checked == nil {
-		r.checked = new(Replica)
-		*r.checked = *r
+	isFirst := r.checked == nil
+	if isFirst {
+		r.checked = new(*r)
 	}
-	checkRules(r, "", stepRules, r.checked)
+	if isFirst || r.state != r.checked.state {
+		checkRules(r, "", stepRules, r.checked)
+	} else {
+		checkRules(r, "", volatileRules, r.checked)
+	}
 	*r.checked = *r
 }
 
@@ -49,7 +54,10 @@ func (c *Config) ruleObserver() RuleObserver {
 }
 
 // stepRules say how a replica may change from the end of one Drain to the end of the next.
-var stepRules = slices.Concat(identityRules, raftRules, appliedRules, leaseRules, servingRules)
+var stepRules = slices.Concat(volatileRules, stateRules, leaseStateRules)
+
+// volatileRules are those that read more than the applied state.
+var volatileRules = slices.Concat(identityRules, raftRules, leaseRules, servingRules)
 
 var identityRules = fieldrule.Table[Replica]{
 	fieldrule.Constant("cfg", func(r *Replica) *Config { return r.cfg }),
@@ -106,15 +114,16 @@ var raftRules = fieldrule.Table[Replica]{
 	fieldrule.Always("truncations", "cover only applied entries", func(r *Replica) bool {
 		return !slices.ContainsFunc(r.truncations, func(t truncation) bool { return t.to.index > r.state.AppliedIndex })
 	}),
+	fieldrule.Always("state.AppliedIndex", "lies from the truncated index to the commit index", func(r *Replica) bool {
+		return r.gone || r.log.truncated.index <= r.state.AppliedIndex && r.state.AppliedIndex <= r.hard.Commit
+	}),
 	fieldrule.Free[Replica]("log.key incoming", "they are valid only within a step"),
 	fieldrule.Free[Replica]("appends", "the observer's Synced and Promised check what their completion promises"),
 }
 
-var appliedRules = fieldrule.Table[Replica]{
+// stateRules and leaseStateRules must hold if the applied state has not changed.
+var stateRules = fieldrule.Table[Replica]{
 	fieldrule.Monotonic("state.AppliedIndex", func(r *Replica) uint64 { return r.state.AppliedIndex }),
-	fieldrule.Always("state.AppliedIndex", "lies from the truncated index to the commit index", func(r *Replica) bool {
-		return r.gone || r.log.truncated.index <= r.state.AppliedIndex && r.state.AppliedIndex <= r.hard.Commit
-	}),
 	fieldrule.Step("state", "changes only with the applied index", func(a, b *Replica) bool {
 		return b.gone || a.state.AppliedIndex != b.state.AppliedIndex || a.state == b.state
 	}),
@@ -143,14 +152,20 @@ var appliedRules = fieldrule.Table[Replica]{
 	}),
 }
 
-var leaseRules = append(fieldrule.While("within one lease", func(a, b *Replica) bool { return a.state.Lease.Sequence == b.state.Lease.Sequence },
+func isSameLease(a, b *Replica) bool { return a.state.Lease.Sequence == b.state.Lease.Sequence }
+
+var leaseStateRules = append(fieldrule.While("within one lease", isSameLease,
 	fieldrule.Constant("state.Lease.Replica", func(r *Replica) kv.ReplicaID { return r.state.Lease.Replica.ReplicaID }),
 	fieldrule.Constant("state.Lease.Start", func(r *Replica) hlc.Timestamp { return r.state.Lease.Start }),
 	fieldrule.MonotonicTime("state.Lease.Expiration", func(r *Replica) hlc.Timestamp { return r.state.Lease.Expiration }),
 	fieldrule.MonotonicTime("state.Lease.ProposedTS", func(r *Replica) hlc.Timestamp { return r.state.Lease.ProposedTS }),
-	fieldrule.Monotonic("proposals.assigned", func(r *Replica) uint64 { return r.proposals.assigned }),
 ),
 	fieldrule.Monotonic("state.Lease.Sequence", func(r *Replica) int64 { return r.state.Lease.Sequence }),
+)
+
+var leaseRules = append(fieldrule.While("within one lease", isSameLease,
+	fieldrule.Monotonic("proposals.assigned", func(r *Replica) uint64 { return r.proposals.assigned }),
+),
 	fieldrule.Monotonic("lease.revoked", func(r *Replica) int64 { return r.lease.revoked }),
 	fieldrule.Always("lease.revoked", "is at most the applied lease", func(r *Replica) bool { return r.lease.revoked <= r.state.Lease.Sequence }),
 	fieldrule.MonotonicTime("lease.served", func(r *Replica) hlc.Timestamp { return r.lease.served }),

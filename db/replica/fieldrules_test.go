@@ -38,3 +38,34 @@ func TestRecordAndCounterRules(t *testing.T) {
 		}
 	}
 }
+
+type brokenRules struct {
+	Observer
+	descriptions []string
+}
+
+func (o *brokenRules) RuleBroken(description string) {
+	o.descriptions = append(o.descriptions, description)
+}
+
+// A step that leaves the applied state alone skips some rules, but none that it can break.
+func TestStepChecksWhatHasChanged(t *testing.T) {
+	for want, change := range map[string]func(*Replica){
+		"state.Closed never decreases":  func(r *Replica) { r.state.AppliedIndex, r.state.Closed = 6, wall(1) },
+		"state.Lease.Start stays":       func(r *Replica) { r.state.AppliedIndex, r.state.Lease.Start = 6, wall(1) },
+		"only with the applied index":   func(r *Replica) { r.state.Closed = wall(9) },
+		"lies from the truncated index": func(r *Replica) { r.log.truncated.index = 6 },
+		"proposals.assigned never":      func(r *Replica) { r.proposals.assigned-- },
+	} {
+		o, self := &brokenRules{}, kv.ReplicaDescriptor{ReplicaID: 1}
+		r := &Replica{cfg: &Config{Observer: o}, self: self}
+		r.state = State{Desc: &kv.RangeDescriptor{Replicas: []kv.ReplicaDescriptor{self}}, AppliedIndex: 5, Closed: wall(2)}
+		r.log.last.index, r.hard.Commit, r.proposals.assigned = 7, 7, 1
+		r.checkStep()
+		change(r)
+		r.checkStep()
+		if len(o.descriptions) != 1 || !strings.Contains(o.descriptions[0], want) {
+			t.Errorf("got %q, want %q", o.descriptions, want)
+		}
+	}
+}
