@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"slices"
+	"time"
 
 	"simulacrum/cluster/internal/oldbuild"
 	"simulacrum/db/kv"
@@ -68,6 +69,11 @@ func (n *Node) storeFor(d *kv.RangeDescriptor) kv.StoreID {
 
 // Paused reports whether the node's machine stands still, on account of a fault.
 func (n *Node) Paused() bool { return n.machine.Paused() }
+
+// ClockOffset returns how far the node's wall clock is ahead of true time, and whether its process is alive.
+func (n *Node) ClockOffset() (offset time.Duration, alive bool) {
+	return n.machine.Clock().Offset(), n.machine.Proc() != nil
+}
 
 // Deaths lists why each incarnation so far ended.
 func (n *Node) Deaths() []string { return n.deaths }

@@ -25,13 +25,12 @@ func (r regional) Send(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout ti
 	return r.Transport.Send(t, to, ba, timeout)
 }
 
-// near reports that a node is in this one's region, as far as that is known.
+// near reports whether a node is in this one's region, as far as that is known.
 func (s *Server) near(n kv.NodeID) bool {
 	if n == s.cfg.NodeID {
 		return true
 	}
-	l, _ := placement.ParseLocality((*topology)(s).Locality(n))
-	there, _ := l.Value(placement.RegionKey)
+	there, _ := s.localityOf(n).Value(placement.RegionKey)
 	here, _ := s.cfg.Locality.Value(placement.RegionKey)
 	return here == there
 }

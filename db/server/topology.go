@@ -35,18 +35,21 @@ func (s *topology) Spread(t env.Task, span keys.Span, at hlc.Timestamp) ([]kv.Pl
 func (s *topology) Distance(n kv.NodeID) time.Duration { return s.router.Distance(n) }
 
 // Locality implements conn.Topology.
-func (s *topology) Locality(n kv.NodeID) string {
+func (s *topology) Locality(n kv.NodeID) string { return (*Server)(s).localityOf(n).String() }
+
+// localityOf returns the locality of a node, or nil if the node is unknown.
+func (s *Server) localityOf(n kv.NodeID) placement.Locality {
 	if n == s.cfg.NodeID {
-		return s.cfg.Locality.String()
+		return s.cfg.Locality
 	}
 	node := s.peers.known[n].desc
 	if node == nil { // it has been silent since before this incarnation
 		node, _ = s.gossip.LastNode(n)
 	}
 	if node == nil {
-		return ""
+		return nil
 	}
-	return node.Locality.String()
+	return node.Locality
 }
 
 // Knows implements conn.Topology.
@@ -59,8 +62,8 @@ func (s *topology) Knows(n kv.NodeID) bool {
 func (s *topology) Places() []placement.Locality {
 	all := []placement.Locality{s.cfg.Locality}
 	for _, n := range s.peers.ids {
-		if l, err := placement.ParseLocality(s.Locality(n)); err == nil && n != s.cfg.NodeID {
-			all = append(all, l)
+		if n != s.cfg.NodeID {
+			all = append(all, (*Server)(s).localityOf(n))
 		}
 	}
 	return all
