@@ -146,7 +146,7 @@ func clearUnsent(v any) {
 	case *Header:
 		v.CanRenewDeadline, v.RecordFirst = false, false
 		if v.Txn == nil {
-			v.Settled = 0
+			v.Settled = Settled{}
 		}
 		if v.Txn == nil || !v.Txn.MixedLevels {
 			v.Waited = 0

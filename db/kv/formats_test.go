@@ -63,7 +63,7 @@ func TestFormats(t *testing.T) {
 		s.Skip("kv.BatchRequest", "ProxyTo")                              // db/kvclient encodes it
 		formats.Message(s, "batch request", DecodeBatchRequest, func(ba *BatchRequest) {
 			if ba.Txn == nil {
-				ba.Settled = 0
+				ba.Settled = Settled{}
 			}
 			if ba.Txn == nil || !ba.Txn.MixedLevels {
 				ba.Waited = 0

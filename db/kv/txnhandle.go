@@ -187,7 +187,8 @@ func (tx *TxnHandle) Snapshot() (*TxnHandle, error) {
 }
 
 // SaveStep returns a function that makes reads see again what they see now. It lets a statement go
-// on after other statements have run inside it, each with a Step of its own.
+// on after other statements have run inside it, each with a Step of its own. Call restore
+// at most once.
 func (tx *TxnHandle) SaveStep() (restore func(), err error) {
 	s, ok := tx.sender.(interface{ SaveStep() func() })
 	if !ok {
@@ -203,6 +204,14 @@ func (tx *TxnHandle) Savepoint(t env.Task) (Savepoint, error) {
 		return Savepoint{}, err
 	}
 	return s, nil
+}
+
+// Release declares that the transaction will not roll back to s, so that intents can drop the values that
+// only s needs. Call it at most once for a savepoint. It is optional.
+func (tx *TxnHandle) Release(s Savepoint) {
+	if r, ok := tx.sender.(interface{ Release(Savepoint) }); ok {
+		r.Release(s)
+	}
 }
 
 // RollbackTo undoes the writes since the savepoint, which stays.

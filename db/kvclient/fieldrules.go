@@ -95,6 +95,9 @@ var coordinatorRules = fieldrule.Table[coordinator]{
 		return end <= c.seq.last
 	}),
 	fieldrule.Always("seq.seen", "is at most the last sequence number", func(c *coordinator) bool { return c.seq.seen <= c.seq.last }),
+	fieldrule.Always("seq.pins", "end at or below the last sequence number", func(c *coordinator) bool {
+		return len(c.seq.pins) == 0 || c.seq.pins[len(c.seq.pins)-1] <= c.seq.last
+	}),
 	fieldrule.Always("pipe.inFlight", "has only writes that are numbered and not rolled back", func(c *coordinator) bool {
 		return !slices.ContainsFunc(c.pipe.inFlight[:min(len(c.pipe.inFlight), maxCheckedSpans)], func(w kv.SequencedWrite) bool {
 			return w.Sequence > c.seq.last || c.txn.SeqIgnored(w.Sequence)
@@ -152,9 +155,6 @@ var sameEpochRules = fieldrule.Table[coordinator]{
 	fieldrule.Sticky("sent", func(c *coordinator) bool { return c.sent }),
 	fieldrule.Sticky("reads.saved", func(c *coordinator) bool { return c.reads.saved }),
 	fieldrule.Sticky("seq.stepping", func(c *coordinator) bool { return c.seq.stepping }),
-	fieldrule.Step("seq.pinned seq.isPinned", "only falls once it is set", func(a, b *coordinator) bool {
-		return !a.seq.isPinned || b.seq.isPinned && b.seq.pinned <= a.seq.pinned
-	}),
 	fieldrule.Monotonic("seq.last", func(c *coordinator) int32 { return c.seq.last }),
 	fieldrule.Step("txn.ReadTSFixed", "stays, and keeps the read timestamp", func(a, b *coordinator) bool {
 		return !a.txn.ReadTSFixed || b.txn.ReadTSFixed && (!a.sent || a.txn.ReadTS == b.txn.ReadTS)

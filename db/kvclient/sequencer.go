@@ -18,25 +18,45 @@ type sequencer struct {
 
 	stepping bool
 	seen     int32 // by reads, if stepping
-	// pinned is the lowest number to which a read or a rollback may return, if isPinned is set.
-	pinned   int32
-	isPinned bool
+	// pins are the numbers to which a read or a rollback may return, in order. Each savepoint, cursor
+	// or enclosing statement has its own entry.
+	pins []int32
 }
 
-// pin keeps the values that a number sees for the rest of the attempt, and returns it.
+// pin keeps the values that a number sees until unpin or the end of the attempt, and returns it.
 func (l *sequencer) pin(seq int32) int32 {
-	if !l.isPinned || seq < l.pinned {
-		l.pinned, l.isPinned = seq, true
-	}
+	i, _ := slices.BinarySearch(l.pins, seq+1)
+	l.pins = slices.Insert(l.pins, i, seq)
 	return seq
 }
 
-// settled returns the kv.Header.Settled of the next batch.
-func (l *sequencer) settled() int32 {
-	if l.isPinned {
-		return min(l.seen, l.pinned)
+// unpin undoes one call of pin.
+func (l *sequencer) unpin(seq int32) {
+	if i, _ := slices.BinarySearch(l.pins, seq+1); i > 0 && l.pins[i-1] == seq {
+		l.pins = slices.Delete(l.pins, i-1, i)
 	}
-	return l.seen
+}
+
+func (l *sequencer) isPinned(seq int32) bool {
+	_, found := slices.BinarySearch(l.pins, seq)
+	return found
+}
+
+// settled returns the promise of the next batch. If the pins do not fit into its exceptions, it ends at
+// the first one that is left over.
+func (l *sequencer) settled() kv.Settled {
+	s := kv.Settled{Below: l.seen}
+	for n, previous := 0, int32(0); ; n++ { // no value has the number 0
+		i, _ := slices.BinarySearch(l.pins, previous+1)
+		if i == len(l.pins) || l.pins[i] >= s.Below {
+			return s
+		}
+		if n == len(s.Except) {
+			s.Below = l.pins[i]
+			return s
+		}
+		s.Except[n], previous = l.pins[i], l.pins[i]
+	}
 }
 
 // step has reads see the writes up to now alone.
@@ -75,7 +95,7 @@ func (l *sequencer) Send(t env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
 func (l *sequencer) rollbackTo(int32) {}
 
 // restarted begins anew with the epoch.
-func (l *sequencer) restarted(bool) { l.last, l.seen, l.isPinned = 0, 0, false }
+func (l *sequencer) restarted(bool) { l.last, l.seen, l.pins = 0, 0, nil }
 
 // with is a batch like ba of other requests, and with a copy of its transaction.
 func with(ba *kv.BatchRequest, requests []kv.Request) *kv.BatchRequest {

@@ -28,7 +28,7 @@ func TestRewriteCostsTheSameEachTime(t *testing.T) {
 		w := Writer{Reader: reader, Batch: b, Txn: kv.NewTxn(kv.TxnID{1}, "", 5, ts, ts)}
 		w.Txn.Key = k
 		for seq := range int32(20) {
-			w.Settled, w.Txn.Sequence, w.Txn.WriteTS, reader.calls = seq, seq+1, w.Txn.WriteTS.Next(), 0
+			w.Settled.Below, w.Txn.Sequence, w.Txn.WriteTS, reader.calls = seq, seq+1, w.Txn.WriteTS.Next(), 0
 			if err := w.Put(k, ts, []byte{byte(seq)}); err != nil {
 				t.Error(err)
 			}
@@ -37,8 +37,8 @@ func TestRewriteCostsTheSameEachTime(t *testing.T) {
 			t.Errorf("the last write made %d searches, want those for the intent and its value", reader.calls)
 		}
 		st, err := lookFront(reader, k)
-		if h := st.rec.Intent.History; err != nil || len(h) != 1 || h[0].Sequence != w.Settled {
-			t.Errorf("the history is %v, want only the value of write %d; error: %v", h, w.Settled, err)
+		if h := st.rec.Intent.History; err != nil || len(h) != 1 || h[0].Sequence != w.Settled.Below {
+			t.Errorf("the history is %v, want only the value of write %d; error: %v", h, w.Settled.Below, err)
 		}
 	})
 }

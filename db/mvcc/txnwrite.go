@@ -33,7 +33,7 @@ func (w *Writer) applyTxn(k keys.Key, readTS hlc.Timestamp, st *standing, reads 
 		next.Txn.WriteTS = t.WriteTS.Forward(in.Txn.WriteTS)
 		if in.Txn.Epoch == t.Epoch {
 			prior, own = in.at(t.Sequence-1, t.IgnoredSeqs, st.prov)
-			next.History, next.ends = withoutSettled(in.past(t.IgnoredSeqs, st.prov), w.Settled), in.ends
+			next.History, next.ends = withoutSettled(in.past(t.IgnoredSeqs, st.prov), &w.Settled), in.ends
 		}
 	}
 	if !own {
@@ -79,13 +79,15 @@ func (w *Writer) replacesOwnValue(rec *Record) bool {
 	return in != nil && in.Txn.Epoch == t.Epoch && in.Txn.Sequence < t.Sequence && !t.SeqIgnored(in.Txn.Sequence)
 }
 
-// withoutSettled drops the values that a later one up to a settled sequence number hides. Otherwise each
-// write of a key would copy all earlier ones.
-func withoutSettled(history []Past, settled int32) []Past {
-	for len(history) > 1 && history[1].Sequence <= settled {
-		history = history[1:]
+// withoutSettled removes, in place, the values that the transaction can no longer see.
+func withoutSettled(history []Past, settled *kv.Settled) []Past {
+	kept := history[:0]
+	for i, p := range history {
+		if i+1 == len(history) || !settled.Hides(p.Sequence, history[i+1].Sequence) {
+			kept = append(kept, p)
+		}
 	}
-	return history
+	return kept
 }
 
 // replay answers a write that was executed already: with the same answer, if it is

@@ -54,7 +54,7 @@ func checkMVCC(t env.Task, s *scratchStore, choices *swarm.Choices, draw func(n 
 	var b storage.Batch
 	b.DeleteRange(mvcc.EncodeSpan(allKeys()))
 	s.engine.Commit(&b, false, nil)
-	m := &machine{task: t, process: s.env, eng: s.engine, draw: draw, model: txnModel{}, settled: map[txnEpoch]int32{},
+	m := &machine{task: t, process: s.env, eng: s.engine, draw: draw, model: txnModel{}, settled: map[txnEpoch]kv.Settled{},
 		span: allKeys(), spread: 30, keys: []string{"b", "b\x00", "\x01", "c", "d"}}
 	choices.BeginRound()
 	source := func(name string) func(int) int { return choices.Source(name, func(n int) int { return draw(n, name) }) }
@@ -86,12 +86,12 @@ type machine struct {
 	model   txnModel
 	keys    []string
 	txns    []*kv.Txn
-	seqs    []int32            // the last sequence number of each transaction
-	done    []operation        // the successful writes of transactions
-	by      []int              // the transaction of each of done
-	records []kv.LockUpdate    // earlier states of the transactions, which a pusher may have read
-	copies  []func()           // each repeats an earlier request of a transaction, as it was sent
-	settled map[txnEpoch]int32 // see kv.Header.Settled
+	seqs    []int32         // the last sequence number of each transaction
+	done    []operation     // the successful writes of transactions
+	by      []int           // the transaction of each of done
+	records []kv.LockUpdate // earlier states of the transactions, which a pusher may have read
+	copies  []func()        // each repeats an earlier request of a transaction, as it was sent
+	settled map[txnEpoch]kv.Settled
 	stats   mvcc.Stats
 	span    keys.Span     // contains keys, and nothing else that the engine stores
 	floor   hlc.Timestamp // drawn timestamps are above it, by at most spread

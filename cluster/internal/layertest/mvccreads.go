@@ -16,8 +16,8 @@ func (m *machine) options() (mvcc.ReadOptions, hlc.Timestamp) {
 	o, ts := mvcc.ReadOptions{}, m.time("read")
 	if n := m.draw(len(m.txns)+1, "reader"); n > 0 {
 		o.Txn = m.txns[n-1].Clone()
-		o.Txn.Sequence = max(int32(m.draw(int(m.seqs[n-1])+1, "sequence")), m.settled[txnEpochOf(o.Txn)])
-		if old := (txnEpoch{o.Txn.ID, max(0, o.Txn.Epoch-1)}); m.draw(8, "old epoch") == 0 && m.settled[old] == 0 {
+		o.Txn.Sequence = m.drawUnsettled(m.settled[txnEpochOf(o.Txn)], m.seqs[n-1], "sequence")
+		if old := (txnEpoch{o.Txn.ID, max(0, o.Txn.Epoch-1)}); m.draw(8, "old epoch") == 0 && m.settled[old].Below == 0 {
 			o.Txn.Epoch = old.epoch
 		}
 	}

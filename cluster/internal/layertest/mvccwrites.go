@@ -218,11 +218,10 @@ func (m *machine) acquireAs(t *kv.Txn, name string, s kv.LockStrength) {
 
 func (m *machine) rollback() {
 	n := m.draw(len(m.txns), "txn")
-	settled := m.settled[txnEpochOf(m.txns[n])]
-	if m.seqs[n] <= settled {
+	from := m.drawUnsettled(m.settled[txnEpochOf(m.txns[n])], m.seqs[n], "savepoint") + 1
+	if from > m.seqs[n] {
 		return
 	}
-	from := settled + int32(m.draw(int(m.seqs[n]-settled), "savepoint")) + 1
 	m.txns[n].IgnoredSeqs = kv.AddIgnored(m.txns[n].IgnoredSeqs, kv.SeqRange{Start: from, End: m.seqs[n]})
 	m.seqs[n]++
 	m.log("txn %d rolls back %v", n+1, m.txns[n].IgnoredSeqs)

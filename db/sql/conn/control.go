@@ -164,8 +164,16 @@ func (c *Conn) release(t env.Task, name string) error {
 
 // popSavepoints removes savepoint i and later ones, and keeps their effects.
 func (c *Conn) popSavepoints(i int) {
-	c.txn.savepoints = c.txn.savepoints[:i]
+	c.txn.releaseSavepoints(i)
 	c.vars.Release(i)
+}
+
+// releaseSavepoints removes savepoint i and later ones from x and from its KV transaction.
+func (x *txn) releaseSavepoints(i int) {
+	for _, s := range slices.Backward(x.savepoints[i:]) {
+		x.tx.Release(s.kv)
+	}
+	x.savepoints = x.savepoints[:i]
 }
 
 // rollbackTo undoes everything after a savepoint, which stays defined.
@@ -206,7 +214,8 @@ func (x *txn) rollbackTo(t env.Task, i int) error {
 		return err
 	}
 	s.effects.largeObjects = largeobject.RollBack(x.largeObjects, s.effects.largeObjects)
-	x.savepoints, x.abortCause, x.effects, x.lease.exclusive = x.savepoints[:i+1], nil, s.effects, false
+	x.releaseSavepoints(i + 1)
+	x.abortCause, x.effects, x.lease.exclusive = nil, s.effects, false
 	// The transaction keeps its catalog, because its lease or its read of the version refers to it.
 	switch {
 	case x.cat == nil:

@@ -24,10 +24,12 @@ func (l *rowLoop) runBatch() (*types.Batch, error) {
 	}
 	return l.withRows(l.batch, func() (*types.Batch, error) {
 		l.c.noWait = true
-		out, undo, err := l.attempt()
+		out, undone, err := l.attempt(func(err error) bool {
+			return err == plan.ErrConflictChanged || fetch.BlockedAt(err) != nil || duplicateOf(err) != nil || raceOf(err) != nil
+		})
 		l.c.noWait = false
-		if err == plan.ErrConflictChanged || fetch.BlockedAt(err) != nil || duplicateOf(err) != nil || raceOf(err) != nil {
-			return nil, undo()
+		if undone {
+			return nil, nil
 		}
 		l.next = l.batch.N
 		return out, err
@@ -37,25 +39,22 @@ func (l *rowLoop) runBatch() (*types.Batch, error) {
 // resolveConflicts runs ON CONFLICT for one row, until no concurrent transaction interferes.
 func (l *rowLoop) resolveConflicts() (*types.Batch, error) {
 	c := l.c
+	lostRace := func(err error) bool {
+		dup := duplicateOf(err)
+		return dup != nil && c.Txn.ReadTimestamp().Less(dup.Timestamp) || raceOf(err) != nil
+	}
 	for retried := false; ; retried = true {
-		out, undo, err := l.attempt()
-		switch dup := duplicateOf(err); {
+		out, undone, err := l.attempt(lostRace)
+		switch {
 		case err == plan.ErrConflictChanged && retried && c.isolation() == kv.RepeatableRead:
 			return nil, c.concurrentChange("update")
 		case err == plan.ErrConflictChanged: // nothing was written, and the row stays locked if it still exists
-		case dup != nil && c.Txn.ReadTimestamp().Less(dup.Timestamp):
-			if err := undo(); err != nil {
-				return nil, err
-			}
+		case !undone:
+			return out, err
 		case raceOf(err) != nil:
-			if err := undo(); err != nil {
-				return nil, err
-			}
 			if err := raceOf(err).wait(c); err != nil {
 				return nil, err
 			}
-		default:
-			return out, err
 		}
 		c.probe(rules.ConflictRetried)
 		if err := c.readLatest(); err != nil {
@@ -74,37 +73,46 @@ func duplicateOf(err error) *kv.KeyValue {
 	return nil
 }
 
-// attempt runs the body under a savepoint. After an error, undo rolls back its writes and locks.
-func (l *rowLoop) attempt() (out *types.Batch, undo func() error, err error) {
-	c, keepID := l.c, l.n.Mutation.Keep
+// attempt runs the body under a savepoint. If it fails with an error for which undoes is true, attempt
+// rolls back its writes and locks, and returns that error with undone set.
+func (l *rowLoop) attempt(undoes func(error) bool) (out *types.Batch, undone bool, err error) {
+	c := l.c
 	savepoint, err := c.Txn.Savepoint(c.Task)
 	if err != nil {
-		return nil, nil, err
+		return nil, false, err
 	}
+	defer c.Txn.Release(savepoint)
 	restoreModified := c.SaveModified()
-	undo = func() error {
-		restoreModified()
-		return c.Txn.RollbackTo(c.Task, savepoint)
+	if out, err = l.runTentatively(); err == nil || !undoes(err) {
+		return out, false, err
 	}
+	restoreModified()
+	if err := c.Txn.RollbackTo(c.Task, savepoint); err != nil {
+		return nil, false, err
+	}
+	return nil, true, err
+}
+
+// runTentatively runs the body, and passes its rows to checks and cascades only if it succeeds.
+func (l *rowLoop) runTentatively() (out *types.Batch, err error) {
+	c, keepID := l.c, l.n.Mutation.Keep
 	if keepID == 0 {
-		out, err = l.runBody()
-		return out, undo, err
+		return l.runBody()
 	}
-	// Checks and cascades must not see the rows of a failed attempt.
 	keep := c.buffers[keepID]
 	written := newSpool(c, keep.cols)
 	defer written.close()
 	c.buffers[keepID] = written
 	out, err = l.runBody()
 	if c.buffers[keepID] = keep; err != nil {
-		return nil, undo, err
+		return nil, err
 	}
 	if err := c.checkExclusionArbiters(l.n.Mutation, written); err != nil {
-		return nil, undo, err
+		return nil, err
 	}
 	rows, err := written.read()
 	if err == nil {
 		err = keep.fill(rows)
 	}
-	return out, undo, err
+	return out, err
 }

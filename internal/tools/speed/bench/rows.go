@@ -139,6 +139,15 @@ func sqlRows() []row {
 		script("inserts and reads", 500, each("", "INSERT INTO t VALUES (%[1]d, 1); SELECT v FROM t WHERE k = %[1]d;", "")),
 		script("updates of one row", 500, each("", update, "")),
 		script("updates of one row in a transaction", 1000, each("BEGIN;", update, "COMMIT;")),
+		script("updates of one row in savepoints", 500, each("BEGIN; SAVEPOINT outermost;", "SAVEPOINT s;"+update+"RELEASE s;", "COMMIT;")),
+		script("updates of one row by a trigger", 500, func(n int) string {
+			return `CREATE TABLE u (k INT PRIMARY KEY);
+CREATE FUNCTION count_row() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN UPDATE t SET v = v + 1 WHERE k = 0; RETURN NEW; END';
+CREATE TRIGGER count_rows AFTER INSERT ON u FOR EACH ROW EXECUTE FUNCTION count_row();
+` + fmt.Sprintf("INSERT INTO u SELECT generate_series(1, %d);", n)
+		}),
+		script("upserts of one row in a transaction", 500,
+			each("BEGIN ISOLATION LEVEL READ COMMITTED;", "INSERT INTO t VALUES (0, %[1]d) ON CONFLICT (k) DO UPDATE SET v = excluded.v;", "COMMIT;")),
 		script("inserts in a transaction", 1000, each("BEGIN;", "INSERT INTO t VALUES (%[1]d, 1);", "COMMIT;")),
 		script("savepoints in a transaction", 500, each("BEGIN;", "SAVEPOINT s; INSERT INTO t VALUES (%[1]d, 1); RELEASE s;", "COMMIT;")),
 		script("tables", 20, each("", "CREATE TABLE t%[1]d (k INT PRIMARY KEY, v TEXT); INSERT INTO t%[1]d VALUES (1, 'a');", "")),
