@@ -59,7 +59,7 @@ func (r *Resolved) needsSimulator(hosts cluster.HostFactory) string {
 	case len(s.Require) > 0:
 		return "real nodes do not report the probes and events of [require]"
 	case s.Upgrade != nil:
-		return "its nodes change their builds; docs/upgrades.md describes how to upgrade real ones"
+		return "its nodes change their builds; docs/database.md describes how to upgrade real ones"
 	case s.testsLayer(), slices.Contains([]string{replay.Name, "domiciling", "mixed-levels"}, s.Workload.Name):
 		return "the workload " + s.Workload.Name + " is judged by looking into nodes"
 	case slices.Contains([]string{"optimizer", "alternatives", "query-model"}, s.Workload.Name):

@@ -34,10 +34,10 @@ var pictures = []picture{
 	{"showcase.png", "README.md", "simulate -scenario showcase -seed 1", "showcase-1/index.html", "#rate", 900},
 	{"view.png", "README.md", "simulate -scenario examples/booking/booking.toml -seed 1", "booking-1", "", 800},
 	{"sweep.png", "docs/tutorial.md", "simulate -scenario examples/store/store.toml -seeds 1-6", "index.html", "#finding-1", 620},
-	{"analysis.png", "docs/analysis.md", "simulate -scenario all -seeds 1-2", "index.html", "section#matrix", 900},
-	{"report.png", "docs/debugging.md", "simulate -seed 1", "default-1/index.html", "", 900},
-	{"spacetime.png", "docs/debugging.md", "simulate -seed 1", "default-1/index.html", "#space-time", 900},
-	{"compare.png", "docs/experiments.md", "simulate compare examples/survival/zone.toml examples/survival/region.toml", "compare-zone-region/index.html", "", 900},
+	{"analysis.png", "docs/verdicts.md", "simulate -scenario all -seeds 1-2", "index.html", "section#matrix", 900},
+	{"report.png", "docs/verdicts.md", "simulate -seed 1", "default-1/index.html", "", 900},
+	{"spacetime.png", "docs/verdicts.md", "simulate -seed 1", "default-1/index.html", "#space-time", 900},
+	{"compare.png", "docs/database.md", "simulate compare examples/survival/zone.toml examples/survival/region.toml", "compare-zone-region/index.html", "", 900},
 }
 
 // take writes the picture. Its command has run in dir.

@@ -16,16 +16,15 @@ import (
 // generatedMarker divides a reference page into a written introduction and a generated rest.
 const generatedMarker = "<!-- The rest is generated: go test ./cmd/simulate -run TestManualReference -update-manual -->\n"
 
-// commandsPage has the help of every command.
+// commandsPage has the exit codes, and the help of every command.
 const commandsPage = "docs/reference/commands.md"
 
 // TestManualReference checks that the generated reference pages agree with the command.
 func TestManualReference(t *testing.T) {
 	for page, generated := range map[string]string{
-		commandsPage:                    commandHelp(t),
-		"docs/reference/exit-codes.md":  exitCodeTable(t),
-		"docs/reference/fault-kinds.md": catalogTable(t, "faults", "fault"),
-		"docs/reference/checks.md":      catalogTable(t, "checks", "check"),
+		commandsPage:                 exitCodeTable(t) + commandHelp(t),
+		"docs/reference/faults.md":   catalogTable(t, "faults", "fault"),
+		"docs/reference/verdicts.md": catalogTable(t, "checks", "check"),
 	} {
 		stored := repositoryFile(t, page)
 		introduction, _, found := strings.Cut(stored, generatedMarker)

@@ -1,4 +1,4 @@
-// Command crash keeps notes in a folder, one file for each key. It is the example of docs/crash-tests.md:
+// Command crash keeps notes in a folder, one file for each key. It is the example of docs/go-programs.md:
 // its test passes, and with -bug it finds a missing sync.
 //
 //	go run ./examples/crash DIR KEY [VALUE]

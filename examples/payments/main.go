@@ -1,5 +1,5 @@
 // Command payments is an HTTP payment service on a PostgreSQL database, with a wrong retry. It does
-// not import the simulator, which finds the bug: see docs/services.md.
+// not import the simulator, which finds the bug: see docs/applications.md.
 //
 //	payments -database URL -bank URL    the service
 //	payments -be-bank                   the bank, which receives the charges

@@ -1,5 +1,5 @@
 // Command store is a key-value store over HTTP that keeps its data in a file. It knows nothing of the simulator, which finds what is
-// wrong with it: see docs/guests.md.
+// wrong with it: see docs/go-programs.md.
 package main
 
 import (

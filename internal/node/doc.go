@@ -1,5 +1,5 @@
 // Package node runs one node of the database in a real process: db/server on internal/node/realenv, with a
-// store folder and one port. docs/nodes.md is its manual.
+// store folder and one port. docs/database.md is its manual.
 //
 //	            first bytes
 //	port --+-- PostgreSQL's --> TLS on request --> local stream --> db/sql/pgwire

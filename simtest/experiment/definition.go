@@ -23,7 +23,8 @@ const (
 	experimentSeeds = 3 // the default
 )
 
-// definition is an experiment's file. docs/experiments.md and the package comment describe the keys.
+// definition is an experiment's file. docs/reference/scenarios.md and the package comment
+// describe the keys.
 type definition struct {
 	Name     string        `toml:"name"`
 	Doc      string        `toml:"doc"`

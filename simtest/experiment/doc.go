@@ -17,7 +17,7 @@
 //
 // # Further keys of an experiment
 //
-// docs/experiments.md describes the main keys. [[published]] selects a value as [[expect]] does, and
+// docs/reference/scenarios.md describes the main keys. [[published]] selects a value as [[expect]] does, and
 // shows it beside a figure with its source; min and max say which values reproduce the figure. A
 // miss shows in the headline, but does not change the exit code. notes is text for the page, and
 // chart names up to 8 measures or timelines for chart.svg. last = "5s" measures only the end of

@@ -180,7 +180,7 @@ func TestPageEscapesText(t *testing.T) {
 }
 
 func TestDocumentedExperiment(t *testing.T) {
-	_, example, _ := strings.Cut(read(t, "../../docs/experiments.md"), "```toml by=simtest/experiment/experiment_test.go\n")
+	_, example, _ := strings.Cut(read(t, "../../docs/reference/scenarios.md"), "```toml by=simtest/experiment/experiment_test.go\n")
 	example, _, _ = strings.Cut(example, "```")
 	if _, err := parseDefinition(example); err != nil {
 		t.Errorf("%v in\n%s", err, example)

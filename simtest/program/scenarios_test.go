@@ -55,7 +55,7 @@ func TestPublicPlans(t *testing.T) {
 
 // TestDocumentedEvents feeds the manual's sample of a client program's output into a history.
 func TestDocumentedEvents(t *testing.T) {
-	page, err := os.ReadFile("../../docs/reference/guests.md")
+	page, err := os.ReadFile("../../docs/reference/go-programs.md")
 	if err != nil {
 		t.Fatal(err)
 	}

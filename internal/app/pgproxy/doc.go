@@ -11,7 +11,7 @@
 // message: see pump.
 //
 // Until an Observer fails a step, the client and the data see what they would see on a direct
-// connection. TestTransparent in package monitor compares the two, and docs/reference/exec.md lists
+// connection. TestTransparent in package monitor compares the two, and docs/reference/applications.md lists
 // the exceptions.
 //
 // An autocommit statement is separated from its commit only if the Observer asks for that. In the

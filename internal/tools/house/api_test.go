@@ -24,11 +24,11 @@ type library struct {
 }
 
 // TestPackagesAreHidden checks that a package which only one folder imports is internal to that folder,
-// unless docs/reference/packages.md lists it.
+// unless docs/modules.md lists it.
 func TestPackagesAreHidden(t *testing.T) {
 	soak.Slow(t)
 	load(t) // reports to the test cache that the result depends on the sources
-	documented := documentedPackages(fileText(t, os.DirFS("../../../docs"), "reference/packages.md"))
+	documented := documentedPackages(fileText(t, os.DirFS("../../../docs"), "modules.md"))
 	for _, p := range visibilityProblems(listLibraries(t), documented) {
 		t.Error(p)
 	}
@@ -69,7 +69,7 @@ func listLibraries(t *testing.T) []library {
 	return libraries
 }
 
-// documentedPackages returns the packages in the first column of the table of docs/reference/packages.md.
+// documentedPackages returns the packages in the first column of the table of docs/modules.md.
 func documentedPackages(page string) []string {
 	var packages []string
 	for _, cell := range regexp.MustCompile("(?m)^\\| (`[^|]+)\\|").FindAllStringSubmatch(page, -1) {
@@ -100,11 +100,11 @@ func visibilityProblems(libraries []library, documented []string) []string {
 			continue
 		}
 		problems = append(problems, fmt.Sprintf("only %s imports %s: move it below that folder's internal "+
-			"or, if users need it, add it to the table in docs/reference/packages.md", user, l.path))
+			"or, if users need it, add it to the table in docs/modules.md", user, l.path))
 	}
 	for _, p := range documented {
 		if !slices.ContainsFunc(libraries, func(l library) bool { return l.path == p }) {
-			problems = append(problems, fmt.Sprintf("docs/reference/packages.md lists %s, which is not a package", p))
+			problems = append(problems, fmt.Sprintf("docs/modules.md lists %s, which is not a package", p))
 		}
 	}
 	return problems
@@ -124,7 +124,7 @@ func TestVisibilityProblems(t *testing.T) {
 		{path: "db/foreign", importers: cluster},
 		{path: "internal/host/helper", importers: cluster},
 	}, documented)
-	want := []string{"only db imports db/own", "only cluster imports db/foreign", "only cluster imports internal/host/helper", "docs/reference/packages.md lists typo,"}
+	want := []string{"only db imports db/own", "only cluster imports db/foreign", "only cluster imports internal/host/helper", "docs/modules.md lists typo,"}
 	if !slices.EqualFunc(got, want, strings.HasPrefix) {
 		t.Errorf("got %q, want problems that begin with %q", got, want)
 	}

@@ -50,7 +50,7 @@ func TestSweepLeavesOutScenariosWithEarlyCatches(t *testing.T) {
 // TestBisectFindsAMutant runs the manual's command on 16 commits of tinyraft, which all change its traces.
 func TestBisectFindsAMutant(t *testing.T) {
 	soak.Only(t)
-	manual, err := os.ReadFile("../../../docs/recheck.md")
+	manual, err := os.ReadFile("../../../docs/debugging.md")
 	if err != nil {
 		t.Fatal(err)
 	}

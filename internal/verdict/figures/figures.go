@@ -1,5 +1,6 @@
 // Package figures computes the counts, waits and rates of a run from its history. The terminal, JSON, reports,
-// analyses, objectives and live sessions only print or compare them. docs/reference/figures.md defines each.
+// analyses, objectives and live sessions only print or compare them. docs/reference/verdicts.md
+// defines each.
 package figures
 
 import (

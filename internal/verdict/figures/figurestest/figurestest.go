@@ -1,5 +1,5 @@
 // Package figurestest computes the figures of a stored run again, by brute force and from the definitions in
-// docs/reference/figures.md. It shares no code with the product, not even the reader of histories.
+// docs/reference/verdicts.md. It shares no code with the product, not even the reader of histories.
 package figurestest
 
 import (

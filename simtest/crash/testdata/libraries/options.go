@@ -1,5 +1,5 @@
 // Package libraries holds crash tests of public Go libraries, one in each folder. Many of them fail:
-// see docs/crash-tests.md.
+// see docs/go-programs.md.
 package libraries
 
 import (
