@@ -52,7 +52,7 @@ type System struct {
 	// Check judges the history; nil: each key is a linearizable register (checker.Registers).
 	// If the run was stopped early, the history has Truncated set, and lacks the final operations.
 	// After a pass it is called with corrupted copies of the history, and last with a correct copy.
-	// If it accepts them all, the run gets a warning. Only the first call decides the outcome.
+	// If it accepts them all, the run is unknown. Only the first call can find a violation.
 	Check func(h *history.History) []checker.Verdict
 	// CheckOnce omits those further calls, for a Check with side effects such as failing a test.
 	CheckOnce bool
@@ -77,7 +77,7 @@ type System struct {
 	// last fault, some seeds draw faults that outlast it.
 	Failover time.Duration
 	// Twin claims that a slow or partly cut node does no more harm than a dead one. Without it, a twin run
-	// that shows the opposite only gives a warning.
+	// that shows the opposite only gives a remark.
 	Twin bool
 	// Faults are the families that a seed may draw; nil: all that any machine can have.
 	Faults []nemesis.Family
