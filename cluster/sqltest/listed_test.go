@@ -15,7 +15,7 @@ import (
 	"simulacrum/internal/sqlgen/smith"
 )
 
-// This file recognizes the differences from PostgreSQL that docs/sql.md lists. Where it can, it
+// This file lists the known differences from PostgreSQL, and recognizes them. Where it can, it
 // removes the listed cause on PostgreSQL's side and requires the results to be equal.
 
 //go:embed testdata/listed.sql

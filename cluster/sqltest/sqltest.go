@@ -12,7 +12,7 @@
 //	agree         the same rows or SQLSTATE
 //	inconclusive  an error that depends on the plan; -inconclusive prints these
 //	not compared  PostgreSQL had an internal error, or exceeded its time, memory or disk
-//	listed        a difference that docs/sql.md lists
+//	listed        a known difference, which listed_test.go names
 //	differ        any other difference, which fails the test
 //
 // A difference in order, collation or rounding is listed only if the statement agrees with a second

@@ -1,4 +1,4 @@
--- Gives a PostgreSQL database those differences of docs/sql.md that can change any part of a result.
+-- Gives a PostgreSQL database those known differences that can change any part of a result.
 -- With the schema "listed" before pg_catalog in search_path, its objects replace the built-in ones.
 CREATE SCHEMA listed;
 

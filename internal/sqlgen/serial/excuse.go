@@ -80,7 +80,7 @@ func (r *replayer) excusesOutdated(x *Txn, s *Statement) bool {
 func (r *replayer) excusesReference(s *Statement, want *Result) bool {
 	d := excuse.Difference{Code: want.Code}
 	if strings.Contains(s.SQL, ")).f1)") {
-		// PostgreSQL refuses to compare a field of an anonymous row; docs/sql.md lists the difference.
+		// PostgreSQL refuses to compare a field of an anonymous row, for lack of a collation.
 		d.Declared = []string{"42P21", "42P22"}
 	}
 	return planDependent(r.log.Excuses, s, want) || r.log.Excuses.Allows(d, excuse.ReferenceDiffers)

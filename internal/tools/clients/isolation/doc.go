@@ -11,8 +11,8 @@
 //	go test ./internal/tools/clients/isolation -v -run Interleavings -seed 1000000 -interleavings 20000 -timeout 1h
 //
 // After each step of an interleaving, the test compares rows, command tags, error codes and
-// pg_blocking_pids. It reduces a difference to a short script, unless docs/sql.md lists it or it
-// has one of these causes, which -listed prints too:
+// pg_blocking_pids. It reduces a difference to a short script, unless listed_test.go names its
+// cause. -listed prints those differences too. These are some of the causes:
 //
 //   - Another blocker is named, and both waits lead to a common session or PostgreSQL names a
 //     waiter.
