@@ -9,7 +9,7 @@
 // A promise lasts until a time on the supporter's clock. Once that has passed, its epoch has ended permanently,
 // and a later promise has a higher one. So two promises of one epoch show that support never lapsed
 // between them. Epochs are not stored. A restarted store begins new ones, and takes no part in elections
-// until its clock has passed the stored bound.
+// until its clock has passed the stored bound. Its peers let their promises to it end, and then begin new epochs too.
 //
 // A heartbeat waits for the processor, for a synced write and for the link, and is echoed. Its round trip
 // and its losses therefore show each kind of slowness. A store is slow if even its best peer is far slower

@@ -32,10 +32,12 @@ type Heartbeat struct {
 	// Delay is the lasting round trip from the sender to its best peer, and Peak the same for the longest recent
 	// round trips. Each is 0 if it is unknown.
 	Delay, Peak time.Duration
+	// Incarnation changes when the sender restarts.
+	Incarnation int64
 }
 
-func (h *Heartbeat) numbers() [8]int64 {
-	return [...]int64{int64(h.From), int64(h.To), h.Promise.Epoch, h.Number, int64(h.Sent), int64(h.Echo), int64(h.Delay), int64(h.Peak)}
+func (h *Heartbeat) numbers() [9]int64 {
+	return [...]int64{int64(h.From), int64(h.To), h.Promise.Epoch, h.Number, int64(h.Sent), int64(h.Echo), int64(h.Delay), int64(h.Peak), h.Incarnation}
 }
 
 // Size returns the length of Encode's output.
@@ -61,6 +63,7 @@ func DecodeHeartbeat(r *codec.Reader) Heartbeat {
 	h.Promise.Epoch, h.Number = r.Varint(), r.Varint()
 	h.Sent, h.Echo = time.Duration(r.Varint()), time.Duration(r.Varint())
 	h.Delay, h.Peak = time.Duration(r.Varint()), time.Duration(r.Varint())
+	h.Incarnation = r.Varint()
 	h.Promise.Until, h.Wanted = hlc.Decode(r), r.Bool()
 	return h
 }

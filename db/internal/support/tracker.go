@@ -70,6 +70,8 @@ type peer struct {
 	id          kv.StoreID
 	node        kv.NodeID
 	given, got  Promise
+	incarnation int64         // of its last heartbeat
+	givenTo     int64         // the incarnation with which the epoch of given began
 	gotLapsed   bool          // the host knows that got has ended
 	neededUntil time.Duration // this store shares a range with it
 	wantedUntil time.Duration // it has asked for heartbeats
@@ -142,6 +144,9 @@ func (t *Tracker) Need(replicas []kv.ReplicaDescriptor) {
 
 func (p *peer) isActive(now time.Duration) bool { return now < max(p.neededUntil, p.wantedUntil) }
 
+// hasRestarted reports whether the peer has restarted since the epoch of the promise to it began.
+func (p *peer) hasRestarted() bool { return p.incarnation != p.givenTo }
+
 // For returns this store's promise to another one, or none if that has ended.
 func (t *Tracker) For(id kv.StoreID) Promise {
 	if i, found := t.find(id); found && t.cfg.Clock.Present().LessEq(t.peers[i].given.Until) {
@@ -184,6 +189,7 @@ func (t *Tracker) Receive(from kv.NodeID, h *Heartbeat) {
 	if p.note(h, now, t.cfg.Interval) && now >= max(p.bulkUntil, p.slowUntil, t.slowUntil) {
 		t.Hurry() // more samples show sooner whether it lasts
 	}
+	p.incarnation = h.Incarnation
 	changed := t.extend(p)
 	if got := h.Promise; got.Epoch > p.got.Epoch || got.Epoch == p.got.Epoch && p.got.Until.Less(got.Until) {
 		changed = changed || got.Epoch != p.got.Epoch || p.gotLapsed
@@ -199,14 +205,17 @@ func (t *Tracker) Receive(from kv.NodeID, h *Heartbeat) {
 }
 
 // extend prolongs the promise to a peer that was just heard, and reports whether that has begun an epoch.
+//
+// A promise to an earlier incarnation runs out first. Its leaders are gone, but they can free their followers
+// only some time after the restart. A store that kept crashing before then would hold those followers for ever.
 func (t *Tracker) extend(p *peer) (began bool) {
 	began = t.hasPassed(p.given.Until)
-	if t.cfg.Env.Mono() < p.shunnedUntil {
+	if t.cfg.Env.Mono() < p.shunnedUntil || !began && p.hasRestarted() {
 		return false
 	}
 	if began {
 		t.lastEpoch++
-		p.given.Epoch = t.lastEpoch
+		p.given.Epoch, p.givenTo = t.lastEpoch, p.incarnation
 		t.Hurry()
 	}
 	// The promise must reach the peer, and last until the next one does. A delay counts only once it is
@@ -279,7 +288,11 @@ func (t *Tracker) tick() {
 	for _, p := range t.peers {
 		if p.isActive(now) {
 			p.sent++
-			h := Heartbeat{From: t.cfg.Store, To: p.id, Promise: t.For(p.id), Wanted: now < p.neededUntil, Number: p.sent, Sent: now, Echo: p.echo(now), Delay: delay, Peak: peak}
+			h := Heartbeat{From: t.cfg.Store, To: p.id, Incarnation: int64(t.cfg.Incarnation), Wanted: now < p.neededUntil,
+				Number: p.sent, Sent: now, Echo: p.echo(now), Delay: delay, Peak: peak}
+			if !p.hasRestarted() { // otherwise it could be elected on a promise that is about to end
+				h.Promise = t.For(p.id)
+			}
 			t.round, t.bound = append(t.round, outgoing{p.node, h}), t.bound.Forward(h.Promise.Until)
 		}
 	}
