@@ -22,6 +22,10 @@ const ConditionFailed = "condition failed"
 // be seen. It is no operation by itself, and is not counted as one.
 const Undone = "undone"
 
+// Unsupported is the Err of a Fail that the system rejects by design, however healthy it is. It shows neither
+// that the system is available nor that it is not.
+const Unsupported = "unsupported"
+
 // Outcome is what a client knows about its operation.
 type Outcome uint8
 

@@ -171,6 +171,8 @@ func (c *Client) complete(op *history.Op, commit history.Timestamp, err error) {
 	case err == nil:
 		c.Recorder.Complete(op, c.Now(), history.OK, "", commit)
 		c.remember(commit)
+	case errors.Is(err, ErrUnsupported):
+		c.Recorder.Complete(op, c.Now(), history.Fail, history.Unsupported, history.Timestamp{})
 	case errors.Is(err, ErrFailed) && !errors.Is(err, ErrAmbiguous):
 		c.Recorder.Complete(op, c.Now(), history.Fail, err.Error(), history.Timestamp{})
 	default:

@@ -116,6 +116,10 @@ var (
 	ErrAmbiguous = errors.New("outcome unknown")
 )
 
+// ErrUnsupported is an ErrFailed for a batch that the system rejects by design, such as one that it cannot
+// make atomic.
+var ErrUnsupported = fmt.Errorf("%w: unsupported", ErrFailed)
+
 // ConditionError says that a CPut met another value than it expected. It is an
 // ErrFailed that proves what the key held at Timestamp. An InitPut that met another
 // value says so in the same way.

@@ -138,3 +138,25 @@ func TestTwinMustServeClearlyMore(t *testing.T) {
 		t.Errorf("the run has %d successes, and its twins %d and %d", s.Served, s.Count(healthy), s.Count(alike))
 	}
 }
+
+func TestRefusalByDesignIsNoOutage(t *testing.T) {
+	for _, c := range []struct {
+		name, err string
+		takes     time.Duration
+		isLate    bool
+	}{
+		{"prompt", history.Unsupported, 0, false},
+		{"slow", history.Unsupported, 2 * second, true},
+		{"another error", "refused", 0, true},
+	} {
+		h := writesOfA(slowAtN2(10*second, c.takes))
+		for i := range h.Ops {
+			if op := &h.Ops[i]; op.Gateway == "n2" && int64(20*second) <= op.Call && op.Call < int64(30*second) {
+				op.Outcome, op.Err = history.Fail, c.err
+			}
+		}
+		if late := newModel().Judge(h).Late; len(late) > 0 != c.isLate {
+			t.Errorf("%s: got the outages %v", c.name, late)
+		}
+	}
+}

@@ -189,6 +189,9 @@ func (m *Model) requests(h *history.History) (all []*request, busy int64) {
 		if op.Purpose == history.ForSetup || op.Purpose == history.ForFinalCheck {
 			return
 		}
+		if op.Err == history.Unsupported && time.Duration(op.Return-op.Call) <= m.Request { // a late refusal is still a wait
+			return
+		}
 		q := &request{Op: op, via: nodeOf(op), name: kindName(op), waits: slices.Clone(waits)}
 		if v := m.rangeOf(op, ranges); v != nil {
 			q.key, q.name = cmp.Or(v.Start, "\x00"), fmt.Sprint("reads of r", v.Range)
