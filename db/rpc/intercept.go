@@ -27,8 +27,8 @@ func (n *Node) receiveRequest(c env.Conn, f *frame) {
 // answer sends the answer to a peer's request, unless a fault intercepts it.
 func (n *Node) answer(c env.Conn, request, reply *frame) {
 	if _, kind := n.classify(request); kind != "" && env.Intercepts(n.e, kind) {
-		env.Postpone(n.e, kind, func() { n.reply(c, reply) })
+		env.Postpone(n.e, kind, func() { n.sendAnswer(c, reply) })
 		return
 	}
-	n.reply(c, reply)
+	n.sendAnswer(c, reply)
 }

@@ -23,14 +23,26 @@ func (s *server) Closed(c env.Conn, err error) {
 		s.peers[c.Peer()].replies = nil
 	}
 	delete(s.parts, c)
-	if n := (*Node)(s); n.onClosed != nil && !n.stopped {
+	(*Node)(s).reportClosed(c)
+}
+
+// OnClosed makes the node call f when a connection that a peer has dialed ends, and again for each
+// answer that is too late for it. A busy node may start a request's handler only after the first call.
+// Half-open connections are not detected.
+func (n *Node) OnClosed(f func(peer string)) { n.onClosed = f }
+
+func (n *Node) reportClosed(c env.Conn) {
+	if n.onClosed != nil && !n.stopped {
 		n.onClosed(c.Peer())
 	}
 }
 
-// OnClosed has f called when a connection that a peer had made is over: because the
-// peer closed it, or died, or something broke. Who is half open is not found out here.
-func (n *Node) OnClosed(f func(peer string)) { n.onClosed = f }
+// sendAnswer sends the answer to a request, or reports that its connection has ended.
+func (n *Node) sendAnswer(c env.Conn, f *frame) {
+	if n.reply(c, f) != nil {
+		n.reportClosed(c)
+	}
+}
 
 // Receive implements env.Handler. It answers pings, and passes other frames to their handlers.
 func (s *server) Receive(c env.Conn, m env.Message) {

@@ -37,10 +37,8 @@ type key struct {
 type client struct {
 	born     time.Duration // of its latest incarnation
 	sessions int
-	// heard is when its last step came, and broke when a connection of it was last over,
-	// by Mono.
-	heard, broke time.Duration
-	timer        env.Timer // to look whether it is gone; 0: none
+	broke    time.Duration // when one of its connections last ended, by Mono
+	timer    env.Timer     // to look whether it is gone; 0: none
 }
 
 type gatewaySettings struct {
@@ -82,7 +80,7 @@ func (g *Gateway) step(t env.Task, from string, q *request) *response {
 	case s == nil, q.Incarnation != 0 && q.Incarnation != g.incarnation:
 		return g.answer(refusedUnknown)
 	}
-	s.client.heard = g.p.Mono()
+	s.heard = g.p.Mono()
 	return s.step(t, q)
 }
 
@@ -107,9 +105,9 @@ func (g *Gateway) begin(t env.Task, k key, q *request) *response {
 		c = &client{}
 		g.clients[k.client] = c
 	}
-	c.born, c.heard = max(c.born, k.id.Born), g.p.Mono()
+	c.born = max(c.born, k.id.Born)
 	c.sessions++
-	s := &session{g: g, key: k, client: c}
+	s := &session{g: g, key: k, client: c, heard: g.p.Mono()}
 	s.place = g.open.PushBack(s)
 	g.sessions[k] = s
 	g.touch(s)
@@ -203,28 +201,30 @@ func (g *Gateway) closed(name string) {
 	}
 }
 
-// look rolls back the sessions of a disconnected client. A running step may be a commit, so it is
-// not canceled. Its session is checked again later, or the step's locks would never be released
-// (internal/tools/mutants/bugs/gone-in-a-step.patch). A session that has just received a response gets
-// time to send its next request.
+// look rolls back the sessions that a client has not used since its connection broke. A step in
+// another session proves nothing: the client may have given this one up, and lost the rollback.
+//
+// A running step may be a commit, so it is not canceled. Its session is checked again later, or the
+// step's locks would never be released (internal/tools/mutants/bugs/gone-in-a-step.patch). A session
+// that has just received a response gets time to send its next request.
 func (g *Gateway) look(c *client) {
 	c.timer = 0
-	if c.heard > c.broke {
-		return
-	}
 	if left := c.broke + g.set.grace - g.p.Mono(); left > 0 {
 		c.timer = g.p.After(left, "session: client gone?", func() { g.look(c) })
 		return
 	}
 	var wait time.Duration
 	g.visit(c, func(s *session) {
+		if s.heard > c.broke {
+			return
+		}
 		left := g.set.grace
 		if !s.running {
 			left -= g.p.Mono() - s.since // when the last step ended
 		}
 		if wait = max(wait, left); left <= 0 {
 			g.p.Probe(ProbeClientSilent)
-			s.rollback("the connection of its client broke, and the client was not heard of again")
+			s.rollback("the connection of its client broke, and the client did not use it again")
 		}
 	})
 	if wait > 0 {

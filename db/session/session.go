@@ -23,6 +23,7 @@ type session struct {
 	kept    int64                   // bytes of answer
 	joined  *env.Promise[*response] // those who asked again for what is being executed
 	ended   string                  // why it has, for further steps; "": it is open
+	heard   time.Duration           // when its last request arrived, by Mono
 	since   time.Duration           // when the last step was over, or the session, by Mono
 }
 
