@@ -28,6 +28,7 @@ type Stream struct {
 	credit  int64 // bytes that may be sent
 	waiting []env.Task
 	err     error // why it is over; what has arrived can still be taken
+	onEnd   func()
 }
 
 // streamWindow is how many bytes of messages may be under way in one direction, or wait to be taken. The message that crosses the
@@ -147,6 +148,14 @@ func (s *Stream) wake() {
 // Err is why the stream is over; nil while it is not.
 func (s *Stream) Err() error { return s.err }
 
+// OnEnd makes the stream call f when it ends, or now if it has ended. f must not wait.
+func (s *Stream) OnEnd(f func()) {
+	s.onEnd = f
+	if s.err != nil {
+		f()
+	}
+}
+
 // Close ends the stream, and forgets what was not taken. The other end can still take what was sent before.
 func (s *Stream) Close() {
 	if s.err == nil {
@@ -198,7 +207,7 @@ func (s *Stream) receive(f *frame) {
 	s.wake()
 }
 
-// over ends this end.
+// over ends this side of the stream, and notifies its waiters and the function of OnEnd.
 func (s *Stream) over(err error) {
 	if s.err != nil {
 		return
@@ -211,6 +220,9 @@ func (s *Stream) over(err error) {
 		s.served.remove(s)
 	}
 	s.wake()
+	if s.onEnd != nil {
+		s.onEnd()
+	}
 }
 
 // find returns the stream of a list, which ascends by ID; nil if it is over.

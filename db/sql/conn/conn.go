@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"simulacrum/db/hlc"
+	"simulacrum/db/rpc"
 	"simulacrum/db/sql/internal/advisory"
 	"simulacrum/db/sql/internal/build"
 	"simulacrum/db/sql/internal/notify"
@@ -89,7 +90,7 @@ type activity struct {
 	task       env.Task      // task of the running statement, or nil
 	deadline   time.Duration // of the running or last statement, by the monotonic clock; 0 if none
 	canceled   bool
-	clientGone func() bool // nil if the client cannot disconnect
+	client     *rpc.Stream // nil if the client cannot disconnect
 	closed     bool
 	awaitsJob  bool
 	terminated bool     // by pg_terminate_backend
@@ -306,13 +307,34 @@ func (c *Conn) IdleTimeout() (time.Duration, error) {
 	return 0, nil
 }
 
-// WhenGone registers a function that reports whether the client has disconnected. The connection
-// calls it before retries and long waits, so that it holds no locks for a client that has left.
-func (c *Conn) WhenGone(gone func() bool) { c.activity.clientGone = gone }
+// WatchClient ends the connection's work when the client's stream ends. Otherwise a client that
+// reconnects and retries would add a statement to a lock's queue each time, and wait behind them all.
+func (c *Conn) WatchClient(stream *rpc.Stream) {
+	c.activity.client = stream
+	stream.OnEnd(c.cancelUntilClosed)
+}
+
+// disconnectGrace is how long a statement may continue without its client. As in PostgreSQL, a client
+// can send a short statement and leave without reading the response.
+const disconnectGrace = time.Second
+
+// cancelUntilClosed cancels the running statement after each disconnectGrace. It repeats, because
+// Cancel has no effect on messages that the client has sent and the connection has not yet begun.
+func (c *Conn) cancelUntilClosed() {
+	if c.activity.closed {
+		return
+	}
+	c.s.cfg.Env.After(disconnectGrace, "sql: client gone", func() {
+		if !c.activity.closed { // Close runs statements of its own
+			c.Cancel()
+			c.cancelUntilClosed()
+		}
+	})
+}
 
 // interrupted returns an error if the client has canceled the statement or has disconnected.
 func (c *Conn) interrupted() error {
-	if a := &c.activity; a.canceled || a.clientGone != nil && a.clientGone() {
+	if a := &c.activity; a.canceled || a.client != nil && a.client.Err() != nil {
 		return errCanceled
 	}
 	return nil

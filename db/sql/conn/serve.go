@@ -26,7 +26,7 @@ func (s *Server) serve(t env.Task, _ string, stream *rpc.Stream, first env.Messa
 	}
 	defer c.Close(t)
 	c.ServedBy(t)
-	c.WhenGone(func() bool { return stream.Err() != nil })
+	c.WatchClient(stream)
 	out := &sender{t: t, stream: stream, messageBytes: s.cfg.Env.Knob(knobMessageBytes)}
 	server := s.cfg.Name
 	for err := error(nil); ; {

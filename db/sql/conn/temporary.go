@@ -92,7 +92,7 @@ func (c *Conn) dropTemporary(t env.Task) {
 	if !c.hasTemporary {
 		return
 	}
-	c.activity.clientGone = nil // the statement must be retried even though the client has left
+	c.activity.client = nil // the statement must be retried even though the client has left
 	_ = c.Query(t, "SET TRANSACTION READ WRITE; DROP SCHEMA IF EXISTS "+tree.Quote(c.vars.Schema.Temporary)+" CASCADE", rowSink{rows: discardRows})
 }
 

@@ -92,7 +92,7 @@ func (x *session) login(version uint32, body string) error {
 		return err
 	}
 	x.out.c = x.c
-	x.c.WhenGone(func() bool { return x.in.s.Err() != nil })
+	x.c.WatchClient(x.in.s)
 	x.out.send(&pgproto3.AuthenticationOk{})
 	x.c.Greet(x.out)
 	if x.out.reportCommits {
