@@ -7,6 +7,8 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
+
+	"simulacrum/db/kv"
 )
 
 // rearm postpones the next campaign by the election time-out. With draw it chooses a new time-out, since
@@ -67,10 +69,20 @@ func (r *Replica) campaignAfter(d time.Duration) {
 	})
 }
 
+// yieldsToQuickerVoter reports whether r's store is slow, and hears from the store of a voter that is not.
+// Without such a voter, all replicas would leave the campaign to each other.
+func (r *Replica) yieldsToQuickerVoter() bool {
+	health := r.cfg.Support
+	isQuick := func(d kv.ReplicaDescriptor) bool {
+		return mayHoldLease(d) && !health.Slow(d.StoreID) && health.For(d.StoreID).Epoch != 0
+	}
+	return health.Slow(r.cfg.StoreID) && slices.ContainsFunc(r.state.Desc.Replicas, isQuick)
+}
+
 // campaignSoon campaigns as soon as r may, since it knows that the range has lost its leader. A slow store
-// lets the others go first.
+// lets a quicker one go first.
 func (r *Replica) campaignSoon() {
-	if r.cfg.Support.Slow(r.cfg.StoreID) {
+	if r.yieldsToQuickerVoter() {
 		r.rearm(true)
 		return
 	}
@@ -81,7 +93,7 @@ func (r *Replica) campaignSoon() {
 // that starts does not wait for an election time-out. The right side of a split leaves that to its leaseholder.
 func (r *Replica) campaignIfNew() {
 	isNew := r.role == raft.StateFollower && r.leader == 0 && r.bound.term == 0 && !r.election.withdrawn
-	if isNew && !r.cfg.Support.Slow(r.cfg.StoreID) && r.state.Lease.Expiration.Less(r.cfg.Clock.Present()) {
+	if isNew && !r.yieldsToQuickerVoter() && r.state.Lease.Expiration.Less(r.cfg.Clock.Present()) {
 		r.campaign()
 	}
 }

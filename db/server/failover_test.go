@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -201,6 +202,30 @@ func TestSlowNodeShedsLeases(t *testing.T) {
 			w.until(2*support.SlowPeriod, "the store stays slow", func() bool { return !isSlow() })
 		})
 	}
+}
+
+// A store counts as slow long after it has recovered. If both survivors do, neither may wait for the other.
+func TestSlowSurvivorsElectAtOnce(t *testing.T) {
+	w := newFailoverWorld(t)
+	w.run(5 * time.Second)
+	for _, slow := range []string{"n2", "n3"} {
+		others := slices.DeleteFunc([]string{"n1", "n2", "n3"}, func(n string) bool { return n == slow })
+		delay := w.net.Degrade([]string{slow}, others, network.LinkFault{Delay: 100 * time.Millisecond})
+		w.run(4 * time.Second)
+		delay.Heal()
+		w.run(5 * time.Second)
+	}
+	w.keepWriting(time.Second, time.Second)
+	for _, id := range []kv.NodeID{2, 3} {
+		if health := w.node(id).server.Store().Support(); !health.Slow(2) || !health.Slow(3) {
+			t.Fatalf("n%d does not find both survivors slow", id)
+		}
+	}
+	if !w.node(1).server.Replica(2).IsLeader() {
+		t.Fatal("n1 does not lead r2")
+	}
+	w.node(1).kill()
+	w.writeWithin(failoverLimit, 5, "a")
 }
 
 func TestDelayOfAllLinksCostsNoLease(t *testing.T) {
