@@ -102,7 +102,8 @@ type Store struct {
 	// Throttled stores are sent no snapshot: they are receiving as many as they take,
 	// or declined one a short time ago. Time is the observer's affair.
 	Throttled bool
-	// Slow stores are far slower than their peers. They keep their replicas, and shed their leases.
+	// Slow stores are far slower than their peers, or have failed to take a lease over. They keep their
+	// replicas, and shed their leases.
 	Slow bool
 }
 

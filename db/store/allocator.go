@@ -106,7 +106,7 @@ func (a *allocator) init(s *Store) {
 		interval = 0
 	}
 	a.p, a.clock, a.store, a.world, a.ranges = p, s.cfg.Clock, s.cfg.StoreID, s.cfg.Cluster, (*placedReplicas)(s)
-	a.isSlow = func(id kv.StoreID) bool { return s.support.Slow(id) }
+	a.isSlow = func(id kv.StoreID) bool { return s.support.Avoided(id) }
 	a.observer, _ = s.cfg.Observer.(MoveObserver)
 	a.changeObserver, _ = s.cfg.Observer.(ChangeObserver)
 	a.sizes = func(c *placement.Config) { c.MinBytes, c.MaxBytes = p.Knob(&knobRangeMin), p.Knob(&knobRangeMax) }

@@ -8,6 +8,7 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
+	"simulacrum/db/internal/support"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 	"simulacrum/db/rules"
@@ -107,6 +108,48 @@ func TestRangeOutlivesItsSuccessor(t *testing.T) {
 	target.kill(false)
 	r.want("the old leaseholder serves", r.at.store.Replica(1).HoldsLease(), false)
 	r.until(3*time.Second, func() bool { return r.holder() != nil })
+}
+
+// cutFollowerOffFromQuorum returns a follower that only the leaseholder's store still supports.
+func (r *ruleCluster) cutFollowerOffFromQuorum() *node {
+	r.run(time.Second)
+	n := r.follower()
+	r.isolate(n, true)
+	r.cut[[2]kv.NodeID{r.at.id, n.id}], r.cut[[2]kv.NodeID{n.id, r.at.id}] = false, false
+	r.run(5 * time.Second)
+	return n
+}
+
+// The target of a transfer hears the leaseholder, but no quorum. It must not start an election that
+// it cannot win, and the allocator must not choose it again for each range.
+func TestSuccessorWithoutQuorum(t *testing.T) {
+	r := newRules(t, 5, nil)
+	target := r.cutFollowerOffFromQuorum()
+	id := kv.StoreID(target.id)
+	_, term := r.at.store.Replica(1).Leader()
+
+	r.ok(nil, &kv.TransferLeaseRequest{Key: key("a"), Target: id})
+	r.run(50 * time.Millisecond)
+	_, targetTerm := target.store.Replica(1).Leader()
+	r.want("the target's term", targetTerm, term)
+	r.until(3*time.Second, func() bool { return r.holder() != nil })
+	r.want("the allocator avoids the target", r.at.store.allocator.isSlow(id), true)
+	r.run(support.SlowPeriod)
+	r.want("the allocator still avoids the target", r.at.store.allocator.isSlow(id), false)
+}
+
+// A successor that was called too early campaigns as soon as a quorum supports it, without another call.
+func TestSuccessorCampaignsOnceSupported(t *testing.T) {
+	r := newRules(t, 5, nil)
+	target := r.cutFollowerOffFromQuorum()
+	r.ok(nil, &kv.TransferLeaseRequest{Key: key("a"), Target: kv.StoreID(target.id)})
+	r.run(10 * time.Millisecond)
+	r.want("the target leads", r.leader() == target, false)
+
+	r.lose(raftpb.MsgTimeoutNow)
+	r.isolate(target, false)
+	r.until(time.Second, func() bool { return r.holder() != nil })
+	r.want("the leaseholder", r.holder().id, target.id)
 }
 
 // A leader that cannot read the log for a lagging follower exits. It must not return the error to

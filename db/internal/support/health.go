@@ -36,7 +36,7 @@ type health struct {
 	resumedAt   time.Duration // when its echoes last came back after a silence
 	delay, peak time.Duration // as it has reported them
 
-	bulkUntil, slowUntil, shunnedUntil time.Duration
+	bulkUntil, slowUntil, shunnedUntil, avoidedUntil time.Duration
 }
 
 // note records a heartbeat, and reports whether it shows a delay or a loss that does not count yet. Of the
@@ -178,6 +178,21 @@ func (t *Tracker) Slow(id kv.StoreID) bool {
 		return now < t.peers[i].slowUntil
 	}
 	return id == t.cfg.Store && now < t.slowUntil
+}
+
+// NoteFailedHandover records that a store did not take over a range when this one called on it. It may
+// reach this store and no quorum, which its heartbeats do not show.
+func (t *Tracker) NoteFailedHandover(id kv.StoreID) {
+	if i, found := t.find(id); found {
+		t.peers[i].avoidedUntil = t.cfg.Env.Mono() + SlowPeriod
+	}
+}
+
+// Avoided reports whether a store is a poor choice for a lease: it is slow, or a handover to it has failed
+// within the last SlowPeriod.
+func (t *Tracker) Avoided(id kv.StoreID) bool {
+	i, found := t.find(id)
+	return t.Slow(id) || found && t.cfg.Env.Mono() < t.peers[i].avoidedUntil
 }
 
 // Stalled reports whether this store's heartbeats have waited for a sync for longer than a promise lasts.
