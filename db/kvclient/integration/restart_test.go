@@ -61,6 +61,39 @@ func TestStarvingTransactionLocksItsReads(t *testing.T) {
 	}
 }
 
+// Each refresh meets an intent, and never a new version. Such an error names a key, but no request.
+func TestStarvingTransactionLocksReadsThatMetIntents(t *testing.T) {
+	a := leafKey("a")
+	for _, read := range []kv.Request{&kv.GetRequest{Key: a}, &kv.ScanRequest{Key: leafKey("0"), EndKey: leafKey("b")}} {
+		attempts := 0
+		sqltest.New(t, 1).Do(func(task env.Task, e env.Env, db *kv.DB) error {
+			if _, err := db.Put(task, a, []byte("x")); err != nil {
+				return err
+			}
+			return db.Txn(task, func(tx *kv.TxnHandle) error {
+				if attempts++; attempts > 10 {
+					return errors.New("the transaction starves")
+				}
+				if _, err := tx.Batch(task, kv.Header{}, read); err != nil {
+					return err
+				}
+				e.Go("writer", func(task env.Task) {
+					_ = db.Txn(task, func(writer *kv.TxnHandle) error {
+						return errors.Join(writer.Put(task, a, []byte("y")), task.Sleep(5*time.Second), errors.New("roll back"))
+					})
+				})
+				if err := task.Sleep(4 * time.Second); err != nil { // longer than closed.lag
+					return err
+				}
+				return tx.Put(task, leafKey("c"), []byte("x"))
+			})
+		})
+		if attempts != 4 {
+			t.Errorf("%s: %d attempts, want three without locks and one with them", read.Method(), attempts)
+		}
+	}
+}
+
 func TestStarvingTransactionDoesNotCondenseItsReads(t *testing.T) {
 	w := sqltest.With(t, 1, map[string]int64{"txn.refresh_span_bytes": 1})
 	// The span that joins these two includes the key that changes.
