@@ -1,3 +1,0 @@
-package conn_test
-
-import _ "simulacrum/internal/host/roomy" // these tests allocate much and keep little
