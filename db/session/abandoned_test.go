@@ -1,10 +1,14 @@
 package session
 
 import (
+	"errors"
 	"testing"
 	"time"
 
+	"simulacrum/db/keys"
+	"simulacrum/db/kv"
 	"simulacrum/db/rpc"
+	"simulacrum/sim/env"
 	"simulacrum/sim/network"
 )
 
@@ -54,5 +58,26 @@ func TestSessionBegunAfterItsConnectionClosedEnds(t *testing.T) {
 	w.run(1500 * time.Millisecond)
 	if g.Open() != 0 {
 		t.Error("the session is still open after the grace period")
+	}
+}
+
+// The gateway's own time-outs are far longer than the partition.
+func TestRollbackOutlastsPartition(t *testing.T) {
+	w := newToy(t, 1, map[string]int64{"session.grace": int64(time.Minute), "session.idle": int64(time.Minute)}, 1)
+	client, g := w.procs["c1"], w.procs["n1"].gateway
+	client.Go("client", func(task env.Task) {
+		task.SetDeadline(client.Mono() + 3*time.Second)
+		_ = client.db.TxnWith(task, kv.TxnOptions{}, func(tx *kv.TxnHandle) error {
+			return errors.Join(tx.Put(task, keys.Key("a"), []byte("v")), task.Sleep(time.Second), tx.Put(task, keys.Key("b"), []byte("v")))
+		})
+	})
+	w.run(500 * time.Millisecond)
+	cut := w.net.Cut([]string{"c1"}, []string{"n1"}, network.Drop)
+	if w.run(20 * time.Second); g.Open() != 1 {
+		t.Fatalf("%d sessions are open during the partition", g.Open())
+	}
+	cut.Heal()
+	if w.run(10 * time.Second); g.Open() != 0 {
+		t.Error("the session is still open")
 	}
 }

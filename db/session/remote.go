@@ -22,7 +22,7 @@ type Remote struct {
 	answered    string
 	incarnation int64 // of answered
 
-	timeout, begin, pause time.Duration
+	timeout, begin, pause, idle time.Duration
 }
 
 // NewRemote returns a Remote that enters the cluster by the gateways' choice.
@@ -31,6 +31,7 @@ func NewRemote(p env.Process, n *rpc.Node, gateways *kvclient.Gateways) *Remote 
 		p: p, node: n, gateways: gateways,
 		id:      ID{Born: p.Mono(), Lot: p.Rand("session").Uint64()},
 		timeout: env.Duration(p, knobTimeout), begin: env.Duration(p, knobBegin), pause: env.Duration(p, knobPause),
+		idle: env.Duration(p, knobIdle),
 	}
 }
 
@@ -112,9 +113,18 @@ func (r *Remote) leave(endpoint string) {
 	r.gateways.Leave(endpoint)
 }
 
-// abandon has a session rolled back that its client will not use again. Nobody waits
-// for that, and if it does not get through the gateway finds the session idle.
+// rollbackRetryPause is the time between two series of attempts to roll an abandoned session back.
+const rollbackRetryPause = time.Second
+
+// abandon rolls a session back in the background, since its client will not use it again. It retries until
+// the gateway must have found the session idle, so that its locks do not outlast a partition.
 func (r *Remote) abandon(endpoint string, id ID, incarnation int64) {
 	q := &request{ID: id, Incarnation: incarnation, Action: actRollback}
-	r.p.Go("session rollback", func(t env.Task) { _, _, _ = r.ask(t, endpoint, q, r.timeout) })
+	r.p.Go("session rollback", func(t env.Task) {
+		for end := r.p.Mono() + r.idle; r.p.Mono() < end; {
+			if _, _, err := r.ask(t, endpoint, q, r.timeout); err == nil || t.Sleep(rollbackRetryPause) != nil {
+				return
+			}
+		}
+	})
 }
