@@ -15,8 +15,9 @@ import (
 func (g *Generator) auditConstraints(t *smith.Table, run QueryFunc) {
 	var names, counts []string
 	count := func(name, format string, args ...any) {
-		names = append(names, sqlname.Literal(name))
-		counts = append(counts, fmt.Sprintf(format, args...))
+		if sql := fmt.Sprintf(format, args...); !dependsOnTimeZone(sql) {
+			names, counts = append(names, sqlname.Literal(name)), append(counts, sql)
+		}
 	}
 	for _, x := range lists.Filter(g.namedIndexes(t), func(x *smith.Index) bool { return x.Unique }) {
 		// A concatenation is NULL if a part is, and the optimizer cannot infer that it is unique.
@@ -55,4 +56,11 @@ func (g *Generator) auditConstraints(t *smith.Table, run QueryFunc) {
 			run(s)
 		}
 	}
+}
+
+// dependsOnTimeZone reports whether an expression has a constant with a time zone. The audit's session may read
+// or convert it differently from those that defined the constraint and wrote the rows. PostgreSQL does not
+// keep such a constraint true either (its manual, "Check Constraints").
+func dependsOnTimeZone(sql string) bool {
+	return strings.Contains(sql, "::TIMESTAMPTZ") || strings.Contains(sql, "::TIMETZ")
 }
