@@ -128,12 +128,23 @@ func leafDocuments(document json.RawMessage) []string {
 }
 
 // expressionCheck returns a query of a column, which the reference answers by evaluating an
-// expression. Reading the column on both would miss a bug in the code that they share.
+// expression. Reading the column on both would miss a bug in the code that they share, so the
+// reference does that only if the expression depends on the time zone.
 func expressionCheck(t *smith.Table, c *smith.Column, expression string) serial.Statement {
 	const format = "SELECT %s, %s FROM %s"
 	s := query(format, t.Counter().Name, c.Name, t.FullName())
-	s.Reference = fmt.Sprintf(format, t.Counter().Name, fmt.Sprintf("CAST(%s AS %s)", expression, c.Type.SQL()), t.FullName())
+	if !dependsOnTimeZone(expression) {
+		s.Reference = fmt.Sprintf(format, t.Counter().Name, fmt.Sprintf("CAST(%s AS %s)", expression, c.Type.SQL()), t.FullName())
+	}
 	return s
+}
+
+// dependsOnTimeZone reports whether an expression has a constant of a type with a time zone. An audit cannot
+// evaluate its text, because the sessions that defined it and wrote the rows may have had other time zones.
+// As in PostgreSQL, a literal keeps the value that it had in the definition, and a conversion uses the
+// writer's time zone.
+func dependsOnTimeZone(sql string) bool {
+	return slices.ContainsFunc([]string{"::TIMESTAMPTZ", "::TIMETZ", "::TSTZRANGE"}, func(cast string) bool { return strings.Contains(sql, cast) })
 }
 
 // initialValueChecks returns the queries that check a column which no statement has assigned yet.

@@ -57,10 +57,3 @@ func (g *Generator) auditConstraints(t *smith.Table, run QueryFunc) {
 		}
 	}
 }
-
-// dependsOnTimeZone reports whether an expression has a constant with a time zone. The audit's session may read
-// or convert it differently from those that defined the constraint and wrote the rows. PostgreSQL does not
-// keep such a constraint true either (its manual, "Check Constraints").
-func dependsOnTimeZone(sql string) bool {
-	return strings.Contains(sql, "::TIMESTAMPTZ") || strings.Contains(sql, "::TIMETZ")
-}

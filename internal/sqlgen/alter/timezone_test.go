@@ -23,3 +23,18 @@ func TestAuditLeavesOutChecksThatDependOnTheTimeZone(t *testing.T) {
 		t.Errorf("the audit is %s", audit)
 	}
 }
+
+func TestReferenceEvaluatesNoColumnThatDependsOnTheTimeZone(t *testing.T) {
+	c := &smith.Column{Name: "later", Type: smith.Type{Name: "bool"}}
+	table := &smith.Table{Name: "t", Columns: []*smith.Column{{Name: "k", Counter: true, Type: smith.Type{Name: "int8"}}, c}}
+	for constant, want := range map[string]bool{
+		"'2020-01-01'::TIMESTAMP":    true,
+		"'2020-01-01'::TIMESTAMPTZ":  false,
+		"'[2020-01-01,)'::TSTZRANGE": false,
+	} {
+		s := expressionCheck(table, c, "(at > "+constant+")")
+		if got := strings.Contains(s.Reference, constant); got != want {
+			t.Errorf("with %s, the reference runs %q", constant, s.Reference)
+		}
+	}
+}
