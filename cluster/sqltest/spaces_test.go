@@ -55,7 +55,7 @@ func TestCallsCoverTheAPI(t *testing.T) {
 		"Along": shorthand, "EndWithRead": "commit",
 		"Txn": getter, "Room": getter, "ReadTimestamp": getter, "CommitTimestamp": getter, "OnCommit": getter, "BeforeCommit": getter,
 		"EnsureSnapshot": local, "NextStatement": local, "ReadLatest": local, "SetDeadlockTimeout": local, "WaitsFor": local, "WriteRecordFirst": local,
-		"Step": local, "Snapshot": local, "SaveStep": local, "BePatient": local, "Leaf": local, "Join": local, "CommitTrigger": "no: only stores send triggers",
+		"Step": local, "Snapshot": local, "SaveStep": local, "Release": local, "BePatient": local, "Leaf": local, "Join": local, "CommitTrigger": "no: only stores send triggers",
 	}
 	for m := range reflect.TypeFor[*kv.TxnHandle]().Methods() {
 		classify(t, byCall.Axes[1], methods, m.Name)

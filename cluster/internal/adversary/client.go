@@ -41,7 +41,7 @@ type call func(*client) error
 func calls() []weighted[call] {
 	return []weighted[call]{
 		{12, (*client).sendBatch}, {3, (*client).useSavepoint}, {1, (*client).step}, {1, (*client).readCursor}, {1, (*client).readAtLeaf},
-		{1, (*client).think}, {1, (*client).setDeadline}, {1, (*client).setOption},
+		{1, (*client).think}, {1, (*client).setDeadline}, {1, (*client).setOption}, {1, (*client).releaseSavepoint},
 	}
 }
 
@@ -216,6 +216,17 @@ func (c *client) useSavepoint() error {
 		}
 	}
 	return nil
+}
+
+// releaseSavepoint releases any savepoint, and sends a batch, whose intents may then drop earlier values.
+func (c *client) releaseSavepoint() error {
+	if len(c.savepoints) > 0 {
+		i := c.rng.IntN(len(c.savepoints))
+		c.log("%s releases a savepoint after %d batches", c.attempt, c.savepoints[i].batches)
+		c.tx.Release(c.savepoints[i].Savepoint)
+		c.savepoints = slices.Delete(c.savepoints, i, i+1)
+	}
+	return c.sendBatch()
 }
 
 func (c *client) step() error {
