@@ -50,7 +50,7 @@ type Header struct {
 
 	// Txn is the transaction that sends the batch, nil: none. It states the timestamps.
 	Txn *Txn
-	// Settled lets the intents of Txn drop the values that it can no longer see.
+	// Settled lets the intents of Txn drop the values that no read or rollback needs.
 	Settled Settled
 	// LockTimeout is how long to wait for any one lock of others before failing with
 	// LockConflict; 0: as long as it takes.

@@ -11,7 +11,7 @@ import (
 // to keep every value that the transaction wrote to its key, and each write copies them all.
 type Settled struct {
 	Below int32
-	// Except has the numbers of open savepoints, cursors and enclosing statements. Unused places are 0.
+	// Except lists the sequence numbers of open savepoints, cursors and enclosing statements. Unused entries are 0.
 	Except [4]int32
 }
 

@@ -79,7 +79,7 @@ func (w *Writer) replacesOwnValue(rec *Record) bool {
 	return in != nil && in.Txn.Epoch == t.Epoch && in.Txn.Sequence < t.Sequence && !t.SeqIgnored(in.Txn.Sequence)
 }
 
-// withoutSettled removes, in place, the values that the transaction can no longer see.
+// withoutSettled removes, in place, the values that no read or rollback of the transaction needs.
 func withoutSettled(history []Past, settled *kv.Settled) []Past {
 	kept := history[:0]
 	for i, p := range history {
