@@ -87,7 +87,8 @@ func (tx *TxnHandle) EnsureSnapshot(t env.Task) error {
 }
 
 // ReadLatest takes a new snapshot, even at RepeatableRead. It lasts until NextStatement, or until
-// the function that SaveStep returned is called. It has no effect at Serializable.
+// the function that SaveStep returned is called. A serializable transaction moves to the present only
+// if it has read nothing.
 func (tx *TxnHandle) ReadLatest(t env.Task) error {
 	if s, ok := tx.sender.(StatementSender); ok {
 		return s.ReadLatest(t).orNil()

@@ -48,8 +48,14 @@ func (c *coordinator) EnsureSnapshot(t env.Task) *kv.Error {
 
 // ReadLatest implements kv.StatementSender.
 func (c *coordinator) ReadLatest(t env.Task) *kv.Error {
-	c.weak.stale = c.txn.Isolation.Weak()
-	return c.weak.refreshSnapshot(t)
+	if c.txn.Isolation.Weak() {
+		c.weak.stale = true
+		return c.weak.refreshSnapshot(t)
+	}
+	if c.reads.reads.empty() && !c.reads.stays(c.txn) { // the refresher moves ReadTS with the next batch
+		c.txn.WriteTS = c.txn.WriteTS.Forward(c.s.clock.Now())
+	}
+	return nil
 }
 
 // refreshSnapshot takes a new snapshot if one is due. It is above the transaction's locks, so it

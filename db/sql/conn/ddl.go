@@ -26,6 +26,7 @@ type schemaAttempt struct {
 	filled    int64        // the rows that the last change has stored from a query, for its tag
 	claim     *lease.Claim // for the next KV transaction, or nil
 	within    exec.Within  // limits the scans of a backfill step
+	scanned   []catalog.ID // the shared tables whose rows earlier attempts of the statements have read
 }
 
 func (a *schemaAttempt) takeClaim() *lease.Claim {
@@ -130,6 +131,9 @@ func (c *Conn) editSchema(t env.Task, fn func(e *schema.Editor) error) error {
 		}
 	}
 	if x.claim != nil { // before the transaction reads anything
+		if err := c.excludeWriters(t); err != nil {
+			return err
+		}
 		if err := c.excludeLeases(t, queue); err != nil {
 			return err
 		}
@@ -166,6 +170,20 @@ func (c *Conn) editSchema(t env.Task, fn func(e *schema.Editor) error) error {
 		return e.Keep()
 	}
 	return c.writeSchema(t, e)
+}
+
+// excludeWriters locks the tables that earlier attempts of a change in one transaction have scanned.
+// Any write to them before its commit makes it retry, so on a busy table it would never finish.
+func (c *Conn) excludeWriters(t env.Task) error {
+	if c.schema.conflicts == 0 || len(c.schema.scanned) == 0 || c.txn.cat != nil {
+		return nil
+	}
+	for _, id := range c.schema.scanned {
+		if err := (tableLocker{c, t}).acquire(schema.TableKey(id), advisory.Shared); err != nil {
+			return err
+		}
+	}
+	return c.txn.tx.ReadLatest(t)
 }
 
 // publishSchema writes the descriptors that a transaction block has deferred.

@@ -58,8 +58,8 @@ func (r *runner) parse(sql string) (*portal.Statement, error) {
 	return r.statement(all[0].Tree), nil
 }
 
-// run plans and executes an internal statement with the table privileges of cat, and records whether it
-// uses a shared table.
+// run plans and executes an internal statement with the table privileges of cat, and records the shared
+// tables that it uses.
 func (r *runner) run(cat *schema.Catalog, s *portal.Statement, emit func(*types.Batch) error) error {
 	if r.evaluator != "" {
 		defer r.c.vars.RunAs(r.evaluator)()
@@ -80,6 +80,11 @@ func (r *runner) run(cat *schema.Catalog, s *portal.Statement, emit func(*types.
 	defer func() { r.c.routines.indexed = outer }()
 	if r.maintains {
 		r.c.routines.indexed = r.indexFunctions(s.Prepared.Tables)
+		for _, a := range s.Prepared.Tables {
+			if r.cat.Lockable(a.Table) && !slices.Contains(r.c.schema.scanned, a.Table.ID) {
+				r.c.schema.scanned = append(r.c.schema.scanned, a.Table.ID)
+			}
+		}
 	}
 	changes := r.c.txn.changes
 	r.affected, err = r.c.execute(r.t, p, args, emit, false)

@@ -1,0 +1,53 @@
+package integration
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"simulacrum/cluster/sqltest"
+	"simulacrum/sim/env"
+)
+
+// keepRunning runs the statements that next returns, one after the other, until stop is called. That
+// returns how many have succeeded.
+func (s *testSession) keepRunning(next func(i int) string) (stop func() int) {
+	succeeded, stopped := 0, false
+	s.env.Go("client", func(task env.Task) {
+		for i := 0; !stopped; i++ {
+			if err := s.conn.Query(task, next(i), &printer{new(strings.Builder), nil}); err != nil {
+				s.t.Errorf("%s: %v", next(i), err)
+				return
+			}
+			succeeded++
+			_ = task.Sleep(20 * time.Millisecond)
+		}
+	})
+	return func() int {
+		stopped = true
+		s.w.Sleep(5 * time.Second)
+		return succeeded
+	}
+}
+
+// A change in one transaction reads the whole table, so any insert before its commit makes it retry.
+func TestChangeInOneTransactionOutlastsWriters(t *testing.T) {
+	w := sqltest.Regions(t, 1, map[string]int64{"sql.online": 1})
+	s := openSession(t, w, 2)
+	s.run("CREATE TABLE t (k INT PRIMARY KEY, n INT NOT NULL)")
+	s.run("INSERT INTO t SELECT -i, -i FROM generate_series(1, 100) AS g (i)")
+	var writers []func() int
+	for j := range 3 {
+		writers = append(writers, openSession(t, w, 0).keepRunning(func(i int) string {
+			return fmt.Sprintf("INSERT INTO t VALUES (%d, %[1]d)", 3*i+j)
+		}))
+	}
+	w.Sleep(time.Second)
+	s.run("CREATE INDEX i ON t (n); ALTER TABLE t ADD CHECK (n = k)")
+	rows := 100
+	for _, stop := range writers {
+		rows += stop()
+	}
+	s.expect("SELECT count(*) FROM t@i", fmt.Sprintf("count\n  %d\n", rows))
+}
