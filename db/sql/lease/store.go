@@ -216,14 +216,17 @@ func (w waiter) claim(t env.Task, clock *hlc.Clock, name string, limit time.Dura
 	return c, nil
 }
 
-// Use has a transaction make its change under the claim, which ends with its commit. The transaction overwrites the claim, and so its
-// commit timestamp lies above what was committed with leases: if it has read something of that in an older version, it has to begin anew.
-// The error is ErrLost if there is no claim any more.
+// Use makes a transaction's change under the claim, which ends with its commit. The transaction overwrites
+// the claim, so it commits above everything that was committed with leases, or restarts.
+//
+// If the claim is gone, Use returns ErrLost and leaves no intent. The caller then makes a new claim in
+// other transactions, which can wait for a node that is reading the claims.
 func (c *Claim) Use(t env.Task, tx *kv.TxnHandle) error {
 	tx.SetDeadline(c.r.Expires)
-	there, err := tx.Del(t, c.key)
-	if err == nil && !there {
-		err = ErrLost
+	stored := c.r.encode()
+	_, err := tx.Batch(t, kv.Header{}, &kv.ConditionalPutRequest{Key: c.key, Value: stored, Expected: stored, ExpectedExists: true}, &kv.DeleteRequest{Key: c.key})
+	if err != nil && kv.AsError(err).Kind == kv.ConditionFailed {
+		return ErrLost
 	}
 	return err
 }

@@ -1,11 +1,13 @@
 package integration
 
 import (
+	"errors"
 	"testing"
 	"time"
 
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/hlc"
+	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/lease"
 	"simulacrum/sim/env"
@@ -35,6 +37,30 @@ func TestLeaseWithAmbiguousCommitIsReleased(t *testing.T) {
 			t.Error("the lease was not stored")
 		}
 		_, err := m.Wait(task, version+1, time.Second, func() error { return nil })
+		return err
+	})
+}
+
+// Nodes read the claims to renew their leases, and the owner of a lost claim waits for those leases.
+func TestLostClaimBlocksNoReader(t *testing.T) {
+	w := sqltest.New(t, 1)
+	w.Do(func(task env.Task, e env.Env, db *kv.DB) error {
+		clock := w.Cluster.Nodes()[0].Server().Clock()
+		claim, err := lease.NewClaim(task, e, db, clock, "test", 0, func() error { return nil })
+		if err != nil {
+			return err
+		}
+		claim.Release(task)
+		tx, err := db.Begin(task, kv.TxnOptions{})
+		if err != nil {
+			return err
+		}
+		defer tx.Rollback(task)
+		if err := claim.Use(task, tx); !errors.Is(err, lease.ErrLost) {
+			t.Errorf("Use returned %v", err)
+		}
+		claims := keys.IndexPrefix(0, 2)
+		_, err = db.Batch(task, kv.Header{WaitPolicy: kv.WaitError}, &kv.ScanRequest{Key: claims, EndKey: claims.PrefixEnd()})
 		return err
 	})
 }
