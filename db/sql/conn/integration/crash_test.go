@@ -30,6 +30,23 @@ func TestSchemaChangeEndsLeaseOfCrashedNode(t *testing.T) {
 	}
 }
 
+// The liveness record of a node has long expired when it restarts, so its old lease delays no change.
+func TestRestartDoesNotProlongOldLease(t *testing.T) {
+	w := sqltest.With(t, 3, map[string]int64{"sql.online": 1, "sql.lease": int64(10 * time.Minute)})
+	s := openSession(t, w, 0)
+	s.run("CREATE TABLE t (k INT PRIMARY KEY, v INT)")
+	openSession(t, w, 2).holdLease()
+	w.Cluster.Crash("n3")
+	w.Sleep(20 * time.Second)
+	w.Cluster.Start("n3")
+	w.Sleep(time.Second)
+	start := w.Sim.Now()
+	s.run("ALTER TABLE t RENAME TO u")
+	if took := w.Sim.Now().Sub(start); took >= lease.LivenessSlack {
+		t.Errorf("the schema change took %v", took)
+	}
+}
+
 // A node that cannot lease descriptors because of a claim still adopts the job of a dead node.
 func TestJobIsAdoptedDuringClaim(t *testing.T) {
 	w := sqltest.With(t, 3, leases)
