@@ -31,8 +31,6 @@ type Config struct {
 	// Decommissioned is called, at most once, when the node finds that it does not
 	// belong to the cluster any more.
 	Decommissioned func()
-	// Restarted is called, at most once, with the record that the first heartbeat has replaced. It may be nil.
-	Restarted func(last Record)
 }
 
 // Liveness is one incarnation's view of who is alive, and its own place in it.

@@ -4,7 +4,6 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/liveness"
-	"simulacrum/db/sql/lease"
 	"simulacrum/sim/env"
 )
 
@@ -13,7 +12,6 @@ import (
 func (s *Server) startLiveness() {
 	s.liveness = liveness.New(liveness.Config{
 		Env: s.env, Clock: s.clock, DB: s.db, NodeID: s.cfg.NodeID, Gossip: s.gossip, Decommissioned: s.decommissioned,
-		Restarted: s.endEarlierLeases,
 	})
 	s.liveness.Start()
 }
@@ -37,12 +35,4 @@ func (s *epochs) End(t env.Task, node kv.NodeID, epoch int64) (hlc.Timestamp, bo
 		_, _ = s.liveness.IncrementEpoch(t, seen)
 	}
 	return s.liveness.EpochEnd(node, epoch)
-}
-
-// endEarlierLeases shortens the descriptor leases of the node's earlier incarnations. If that fails,
-// schema changes only wait longer.
-func (s *Server) endEarlierLeases(last liveness.Record) {
-	s.env.Go("sql: leases of earlier incarnations", func(t env.Task) {
-		_ = lease.EndEpoch(t, s.db, last.NodeID, last.Epoch, last.Expiration)
-	})
 }

@@ -33,6 +33,8 @@ type cluster struct {
 	cut map[[2]kv.NodeID]bool
 	// hold, if it says so of a message, loses it.
 	hold func(from, to kv.NodeID, m *replica.Message) bool
+
+	applied map[replica.CommandID]bool // by any replica
 	// far is a node whose links take farDelay, if any.
 	far  kv.NodeID
 	tell func(format string, args ...any) // of what an observer saw
@@ -331,8 +333,27 @@ func (w *watch) Applied(r *replica.Replica, index uint64, c *replica.Command, wh
 	}
 	if why != replica.Applied {
 		w.n.c.tell("n%d: rejected, %s: %s", w.n.id, why, c.Kind)
+		return
+	}
+	if w.n.c.applied == nil {
+		w.n.c.applied = map[replica.CommandID]bool{}
+	}
+	w.n.c.applied[c.ID] = true
+}
+
+// NeverApplies implements replica.ClaimObserver.
+func (w *watch) NeverApplies(_ *replica.Replica, id replica.CommandID, _ int64, _ uint64) {
+	if w.n.c.applied[id] {
+		w.n.c.tb.Errorf("n%d has rejected command %s, which has applied", w.n.id, id)
 	}
 }
+
+// NotUncertain implements replica.ClaimObserver.
+func (w *watch) NotUncertain(*replica.Replica, keys.TxnID, keys.Span, hlc.Timestamp, hlc.Timestamp) {}
+
+// Unchanged implements replica.ClaimObserver.
+func (w *watch) Unchanged(*replica.Replica, keys.Span, hlc.Timestamp, hlc.Timestamp) {}
+
 func (w *watch) LeaseApplied(r *replica.Replica, prev, next kv.Lease) {
 	w.n.c.tell("n%d: lease #%d of n%d", w.n.id, next.Sequence, next.Replica.NodeID)
 	if o := w.n.c.observe; o != nil {

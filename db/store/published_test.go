@@ -39,7 +39,7 @@ func TestProposalInSnapshotWithNewLeaseIsAmbiguous(t *testing.T) {
 	r.run(time.Second)
 	r.isolate(proposer, false)
 	proposer.machine.Resume()
-	r.until(10*time.Second, response.Ready)
+	r.run(5 * time.Second) // the response may precede the snapshot; watch.NeverApplies checks what follows it
 	if br, _ := response.Value(); br.Err == nil || !br.Err.Ambiguous() {
 		t.Errorf("an increment that has applied returned %v, want an ambiguous result", br.Err)
 	}

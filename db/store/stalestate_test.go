@@ -57,27 +57,48 @@ func TestSnapshotOverUncommittedTailAcceptsAppends(t *testing.T) {
 	}
 }
 
-// A pusher that is notified of a commit resolves the intent as committed.
+// A pusher that is notified of a commit resolves the intent as committed. Here the commit's proposal is
+// lost, and its second copy is rejected, because a later command has closed its timestamp.
 func TestRejectedCommitIsNotReportedToPushers(t *testing.T) {
-	r := newRules(t, 3, map[string]int64{"txn.expiration": int64(30 * time.Second)})
-	old, txn := r.at, r.begin(r.now())
+	r := newRules(t, 3, map[string]int64{"txn.expiration": int64(30 * time.Second), "closed.lag": int64(500 * time.Millisecond)})
+	txn := r.begin(r.now())
 	r.ok(txn, write(1, "k", "v"))
 	r.ok(txn, r.heartbeat())
-	push := old.ask(kv.Header{RangeID: 1}, &kv.PushTxnRequest{Key: txn.Key, Pushee: txn.TxnMeta, Type: kv.PushAbort})
+	push := r.at.ask(kv.Header{RangeID: 1}, &kv.PushTxnRequest{Key: txn.Key, Pushee: txn.TxnMeta, Type: kv.PushAbort})
+	r.run(10 * time.Millisecond)
+	dropping := r.at.machine.Buggify(env.BuggifyPrefix+"drop-proposal", 1_000_000)
+	var commit *kv.BatchResponse
+	r.at.proc.Go("commit", func(task env.Task) {
+		commit = r.at.store.Send(task, &kv.BatchRequest{Header: kv.Header{RangeID: 1, Txn: txn}, Requests: []kv.Request{write(2, "l", "v"), end(3, "k", "l")}})
+	})
+	r.run(600 * time.Millisecond)
+	dropping.Heal()
+	r.ok(nil, put("m", "v"))
+	r.run(5 * time.Second)
+	if commit == nil || commit.Err == nil || !commit.Err.Retryable() {
+		t.Fatalf("the commit returned %+v, want a retry", commit)
+	}
+	if push.Ready() {
+		br, _ := push.Value()
+		t.Errorf("the push of a pending transaction returned %+v", br)
+	}
+}
+
+// A leader loses its quorum with an increment in its log, and is elected again. It proposes the increment
+// once more, and both copies commit.
+func TestProposalOfReelectedLeaderAppliesOnce(t *testing.T) {
+	r := newRules(t, 3, nil)
+	leader := r.at
 	r.run(100 * time.Millisecond)
-	r.isolate(old, true)
-	old.stopTicks()
-	commit := old.ask(kv.Header{RangeID: 1, Txn: txn}, end(2, "k"))
-	r.run(8 * time.Second) // until the lease has expired
-	r.want("error", r.onOthers(old, put("m", "v")).Err, nil)
-	r.isolate(old, false)
-	r.until(10*time.Second, func() bool { return commit.Ready() && push.Ready() })
-	if br, _ := commit.Value(); br.Err == nil || !br.Err.Ambiguous() {
-		t.Fatalf("the commit returned %v, want an ambiguous result", br.Err)
+	r.hold = func(from, _ kv.NodeID, m *replica.Message) bool {
+		return from != leader.id && m.Raft.Type == raftpb.MsgPreVote
 	}
-	if br, _ := push.Value(); br.Err == nil {
-		t.Errorf("the push reported that the transaction is %s", br.Responses[0].(*kv.PushTxnResponse).Pushee.Status)
-	}
+	r.isolate(leader, true)
+	response := leader.send(0, inc("n"))
+	r.until(20*time.Second, response.Ready) // it has stepped down
+	r.isolate(leader, false)
+	r.until(20*time.Second, leader.store.Replica(1).HoldsLease)
+	r.want("the next increment", r.ok(nil, inc("n")).Responses[0].(*kv.IncrementResponse).Value, int64(2))
 }
 
 // The right side's timestamp cache would miss a read that the left side serves after the split.
@@ -111,7 +132,7 @@ func TestLeaseWithoutCacheProtectsReadsAheadOfClock(t *testing.T) {
 // A transaction that has written to a global table reads further ahead than the maximum offset, also
 // on a node that has no replica of that table.
 func TestLeaseWithoutCacheProtectsReadsOfGlobalWriters(t *testing.T) {
-	r := newRules(t, 3, nil)
+	r := newRules(t, 1, map[string]int64{"closed.lead": int64(2 * time.Second)}) // the new lease must begin before that
 	r.run(time.Second)
 	readAt := r.at.clock.Now().Add(maxOffset + r.at.store.rcfg.Tunables.ClosedLead)
 	r.ok(r.begin(readAt), get("k"))

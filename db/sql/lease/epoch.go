@@ -43,40 +43,15 @@ func (w waiter) expireOrphans(t env.Task, held []record) error {
 		if w.epochs == nil || r.Epoch == 0 {
 			continue
 		}
-		if expiration, ended := w.epochs.End(t, r.Node, r.Epoch); ended {
-			if err := shorten(t, w.db, r, expiration); err != nil {
+		expiration, ended := w.epochs.End(t, r.Node, r.Epoch)
+		if limit := expiration.Add(LivenessSlack); ended && limit.Less(r.Expires) {
+			r.Expires = limit
+			if err := w.db.TxnWith(t, bookkeeping(), func(tx *kv.TxnHandle) error { return tx.Put(t, r.key, r.encode()) }); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
-}
-
-// shorten makes a lease expire at the last deadline that a liveness record with that expiration allows.
-func shorten(t env.Task, db *kv.DB, r record, expiration hlc.Timestamp) error {
-	limit := expiration.Add(LivenessSlack)
-	if !limit.Less(r.Expires) {
-		return nil
-	}
-	r.Expires = limit
-	return db.TxnWith(t, bookkeeping(), func(tx *kv.TxnHandle) error { return tx.Put(t, r.key, r.encode()) })
-}
-
-// EndEpoch shortens the leases that a node took up to an epoch, whose last liveness record had the given
-// expiration. Only the restarted node knows that record for certain. Others must go by the next one, which
-// expires much later if the node was down for long.
-func EndEpoch(t env.Task, db *kv.DB, node kv.NodeID, epoch int64, expiration hlc.Timestamp) error {
-	var held []record
-	err := db.TxnWith(t, bookkeeping(), func(tx *kv.TxnHandle) (err error) {
-		held, err = read(t, tx, leases)
-		return err
-	})
-	for _, r := range held {
-		if err == nil && r.Node == node && r.Epoch != 0 && r.Epoch <= epoch {
-			err = shorten(t, db, r, expiration)
-		}
-	}
-	return err
 }
 
 // Wait is the function Wait, but it does not wait out the leases of nodes whose epochs have ended.
