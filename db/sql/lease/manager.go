@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"simulacrum/db/hlc"
+	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/rules"
 	"simulacrum/sim/env"
@@ -18,6 +19,8 @@ type Config[S any] struct {
 	DB    *kv.DB
 	Clock *hlc.Clock
 	Name  string // of this incarnation of the node
+	// VersionKey is written by each schema change, shortly before its commit.
+	VersionKey keys.Key
 	// Load reads the descriptors that the transaction sees, and when they were committed.
 	Load func(t env.Task, tx *kv.TxnHandle) (descriptors S, version int64, at hlc.Timestamp, err error)
 	// Looked is called whenever the node has looked for claims and a newer version, whether it has got a lease or not; nil: never.
@@ -40,6 +43,8 @@ type Manager[S any] struct {
 	used   bool          // a transaction has asked since the last renewal
 	next   time.Duration // by the monotonic clock: when to try again without a lease
 	rows   int64         // that were ever written
+	// stalled is set if the last renewal has waited in vain for an intent on the version.
+	stalled bool
 }
 
 // NewManager returns a manager without leases.
@@ -258,7 +263,11 @@ func (m *Manager[S]) renew(t env.Task) error {
 		}
 	}
 	err := m.cfg.DB.TxnWith(t, bookkeeping(), func(tx *kv.TxnHandle) (err error) {
-		if stop, err = claimed(t, tx); err != nil {
+		all, err := m.readClaims(t, tx)
+		if err != nil {
+			return err
+		}
+		if stop, err = claimed(t, tx, all); err != nil {
 			return err
 		}
 		// Under a claim, too: statements without a lease may be waiting for an intent that load pushes.
@@ -303,9 +312,33 @@ func (m *Manager[S]) renew(t env.Task) error {
 	return nil
 }
 
-// load reads the newest descriptors. It pushes a schema change that has not committed instead of waiting for it: otherwise a gateway that
+// commitPatience is how long a renewal waits for a schema change to commit before it pushes that change.
+// Each push costs the change two round trips, during which the next node could push it again.
+const commitPatience = time.Second
+
+// readClaims returns the claims. The same batch waits for an intent on the catalog's version, unless
+// that has not helped the last time.
+func (m *Manager[S]) readClaims(t env.Task, tx *kv.TxnHandle) ([]record, error) {
+	h, prefix := kv.Header{LockTimeout: commitPatience}, key(claims)
+	if m.stalled {
+		h = kv.Header{WaitPolicy: kv.WaitError}
+	}
+	br, err := tx.Batch(t, h, &kv.ScanRequest{Key: prefix, EndKey: prefix.PrefixEnd()}, &kv.GetRequest{Key: m.cfg.VersionKey})
+	if err == nil {
+		m.stalled = false
+		return unexpired(br.Responses[0].(*kv.ScanResponse).Rows, tx.ReadTimestamp())
+	}
+	conflict := kv.AsError(err)
+	if conflict.Kind != kv.LockConflict {
+		return nil, err
+	}
+	m.stalled = conflict.Detail != nil && len(conflict.Detail.Locks) > 0 && conflict.Detail.Locks[0].Key.Equal(m.cfg.VersionKey)
+	return read(t, tx, claims)
+}
+
+// load reads the newest descriptors. It pushes a schema change that has not committed within commitPatience: otherwise a gateway that
 // dies with an intent on the catalog's version stops the statements of all nodes until its transaction expires. Only this read has high
-// priority. A change that uses a claim must not be pushed or aborted, so the caller waits for it first, in claimed.
+// priority. A change that uses a claim must not be pushed or aborted, so the caller waits for it first, in readClaims.
 func (m *Manager[S]) load(t env.Task, tx *kv.TxnHandle) (l *Lease[S], err error) {
 	defer tx.SetPriority(tx.Txn().Priority)
 	tx.SetPriority(kv.MaxPriority)

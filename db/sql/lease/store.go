@@ -69,13 +69,18 @@ func read(t env.Task, tx *kv.TxnHandle, index uint64) ([]record, error) {
 	if err != nil {
 		return nil, err
 	}
+	return unexpired(rows, tx.ReadTimestamp())
+}
+
+// unexpired decodes the rows that are valid at a timestamp.
+func unexpired(rows []kv.KeyValue, at hlc.Timestamp) ([]record, error) {
 	var out []record
 	for _, kv := range rows {
 		r := record{key: kv.Key}
 		if err := json.Unmarshal(kv.Value, &r); err != nil {
 			return nil, fmt.Errorf("a schema lease at %s cannot be read: %w", kv.Key, err)
 		}
-		if tx.ReadTimestamp().Less(r.Expires) {
+		if at.Less(r.Expires) {
 			out = append(out, r)
 		}
 	}
@@ -234,12 +239,8 @@ func (c *Claim) Use(t env.Task, tx *kv.TxnHandle) error {
 // Release gives the claim up, if the transaction that used it was not committed. If that fails it ends by itself.
 func (c *Claim) Release(t env.Task) { c.db.Del(t, c.key) }
 
-// claimed reports whether there is a claim, and takes those of dead holders away.
-func claimed(t env.Task, tx *kv.TxnHandle) (bool, error) {
-	all, err := read(t, tx, claims)
-	if err != nil {
-		return false, err
-	}
+// claimed reports whether any of the claims is alive, and deletes those of dead holders.
+func claimed(t env.Task, tx *kv.TxnHandle, all []record) (bool, error) {
 	for _, r := range all {
 		if tx.ReadTimestamp().Less(r.Alive) {
 			return true, nil

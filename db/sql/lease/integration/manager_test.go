@@ -13,6 +13,8 @@ import (
 	"simulacrum/sim/env"
 )
 
+var versionKey = keys.IndexPrefix(1, 99)
+
 func TestLeaseWithAmbiguousCommitIsReleased(t *testing.T) {
 	const version = 1
 	w := sqltest.New(t, 1)
@@ -28,7 +30,7 @@ func TestLeaseWithAmbiguousCommitIsReleased(t *testing.T) {
 			return struct{}{}, version, hlc.Timestamp{}, nil
 		}
 		clock := w.Cluster.Nodes()[0].Server().Clock()
-		m := lease.NewManager(lease.Config[struct{}]{Env: e, DB: db, Clock: clock, Name: "test", Load: load})
+		m := lease.NewManager(lease.Config[struct{}]{Env: e, DB: db, Clock: clock, Name: "test", VersionKey: versionKey, Load: load})
 		m.Get(clock.Now())
 		if err := task.Sleep(2 * time.Second); err != nil {
 			return err
@@ -63,4 +65,35 @@ func TestLostClaimBlocksNoReader(t *testing.T) {
 		_, err = db.Batch(task, kv.Header{WaitPolicy: kv.WaitError}, &kv.ScanRequest{Key: claims, EndKey: claims.PrefixEnd()})
 		return err
 	})
+}
+
+// Across regions, the renewals of a few nodes could push a change faster than it refreshes its reads.
+func TestRenewalPushesOnlyStalledChange(t *testing.T) {
+	for _, c := range []struct {
+		commitAfter time.Duration
+		pushed      bool
+	}{{500 * time.Millisecond, false}, {2 * time.Second, true}} {
+		w := sqltest.New(t, 1)
+		w.Do(func(task env.Task, e env.Env, db *kv.DB) error {
+			change, err := db.Begin(task, kv.TxnOptions{})
+			if err != nil {
+				return err
+			}
+			if err := change.Put(task, versionKey, []byte("next")); err != nil {
+				return err
+			}
+			written := change.Txn().WriteTS
+			load := func(task env.Task, tx *kv.TxnHandle) (struct{}, int64, hlc.Timestamp, error) {
+				_, err := tx.Get(task, versionKey)
+				return struct{}{}, 1, hlc.Timestamp{}, err
+			}
+			clock := w.Cluster.Nodes()[0].Server().Clock()
+			lease.NewManager(lease.Config[struct{}]{Env: e, DB: db, Clock: clock, Name: "test", VersionKey: versionKey, Load: load}).Get(clock.Now())
+			err = errors.Join(task.Sleep(c.commitAfter), change.Commit(task))
+			if pushed := written.Less(change.CommitTimestamp()); pushed != c.pushed {
+				t.Errorf("a change that commits after %v was pushed: %t", c.commitAfter, pushed)
+			}
+			return err
+		})
+	}
 }
