@@ -109,6 +109,8 @@ const (
 	LivenessPrefix = "liveness:"
 	// HeartbeatsPrefix begins what those who serve the liveness records tell of many at once.
 	HeartbeatsPrefix = "heartbeats:"
+	// EpochEndPrefix begins the last liveness record of each node's previous incarnation.
+	EpochEndPrefix = "epoch-end:"
 	// PlacementKey is the key of how ranges are to be placed.
 	PlacementKey = "placement"
 	// SchemaKey is the key under which nodes say that the SQL schema changes.
@@ -126,6 +128,9 @@ func LivenessKey(n kv.NodeID) string { return fmt.Sprintf("%s%d", LivenessPrefix
 
 // HeartbeatsKey is the key of what a node tells of the heartbeats that it served.
 func HeartbeatsKey(n kv.NodeID) string { return fmt.Sprintf("%s%d", HeartbeatsPrefix, n) }
+
+// EpochEndKey returns the key under which a restarted node publishes its previous liveness record.
+func EpochEndKey(n kv.NodeID) string { return fmt.Sprintf("%s%d", EpochEndPrefix, n) }
 
 // hasPrefix reports that an info's key is of the kind that begins with prefix.
 func (x *Info) hasPrefix(prefix string) bool { return strings.HasPrefix(x.Key, prefix) }

@@ -60,6 +60,9 @@ type Liveness struct {
 	loop       env.Task
 	reader     env.Task // of all records, until they were read; else nil
 
+	// inherited is the expiration of the record that the first heartbeat has replaced.
+	inherited hlc.Timestamp
+
 	// took is how long the last heartbeat took, or the time after which it was given up.
 	took time.Duration
 }
@@ -81,11 +84,9 @@ func New(cfg Config) *Liveness {
 	l.every = l.expiry * time.Duration(e.Knob(knobHeartbeat)) / 100
 	l.cfg.Gossip.OnChange(gossip.LivenessPrefix, l.hear)
 	l.cfg.Gossip.OnChange(gossip.HeartbeatsPrefix, l.hearAll)
+	l.cfg.Gossip.OnChange(gossip.EpochEndPrefix, l.hearEpochEnd)
 	return l
 }
-
-// Expiry returns how long a heartbeat is valid.
-func (l *Liveness) Expiry() time.Duration { return l.expiry }
 
 // hear takes in what gossip tells.
 func (l *Liveness) hear(x gossip.Info) {

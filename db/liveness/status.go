@@ -114,12 +114,8 @@ type entry struct {
 	Seen
 	back hlc.Timestamp // when it was last seen to be live again; empty: it was not away
 	met  bool          // this incarnation has seen it live
-	// firsts has the first record that was seen of each of the latest epochs, oldest first.
-	firsts []Record
+	ends []epochEnd    // of the latest epochs, oldest first
 }
-
-// rememberedEpochs limits entry.firsts. An older epoch gets a later, but still correct, bound.
-const rememberedEpochs = 16
 
 // entry is what is known about a node; nil: nothing.
 func (l *Liveness) entry(n kv.NodeID) *entry {
@@ -153,7 +149,7 @@ func (l *Liveness) learn(s Seen) {
 	before := e.Seen
 	e.Seen = s
 	if s.Epoch > before.Epoch {
-		e.firsts = append(e.firsts[max(0, len(e.firsts)+1-rememberedEpochs):], s.Record)
+		e.noteEnd(epochEnd{s.Epoch - 1, s.Expiration})
 	}
 	wasLive := before.Exists() && !before.Expired(now)
 	isLive := !s.Expired(now)
@@ -167,18 +163,4 @@ func (l *Liveness) learn(s Seen) {
 		l.e.Probe(ProbeEpochLost)
 		l.held = holding{}
 	}
-}
-
-// EpochEnd reports whether a node's epoch is known to be over, and if so returns a timestamp that no
-// heartbeat of that epoch has exceeded. Expirations never decrease, so any record of a later epoch has
-// such a timestamp. The first one is best, because the current one is always in the future.
-func (l *Liveness) EpochEnd(n kv.NodeID, epoch int64) (_ hlc.Timestamp, ended bool) {
-	if e := l.entry(n); e != nil {
-		for _, first := range e.firsts {
-			if first.Epoch > epoch {
-				return first.Expiration, true
-			}
-		}
-	}
-	return hlc.Timestamp{}, false
 }

@@ -1,8 +1,7 @@
 package server
 
 import (
-	"time"
-
+	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/liveness"
 	"simulacrum/db/sql/conn"
@@ -31,5 +30,7 @@ func (s *topology) Gateways(t env.Task) (all []conn.Gateway, err error) {
 // Address implements conn.Topology.
 func (s *topology) Address(n kv.NodeID) string { return s.peers.address(n) }
 
-// LivenessExpiry implements conn.Topology.
-func (s *topology) LivenessExpiry() time.Duration { return s.liveness.Expiry() }
+// InheritedExpiration implements conn.Topology.
+func (s *topology) InheritedExpiration() (hlc.Timestamp, bool) {
+	return s.liveness.InheritedExpiration()
+}

@@ -152,3 +152,19 @@ func TestBlockWaitsForTurnBeforeUsingClaim(t *testing.T) {
 	})
 	queued("")
 }
+
+// The waiter's node serves the liveness records, so it sees the new epoch before it hears how the old one ended.
+func TestRestartDoesNotProlongOldLock(t *testing.T) {
+	w := sqltest.With(t, 3, map[string]int64{"gossip.pace": int64(500 * time.Millisecond)})
+	s := openSession(t, w, 0)
+	openSession(t, w, 2).run("SELECT pg_advisory_lock(1)")
+	w.Cluster.Crash("n3")
+	crashed := w.Sim.Now()
+	granted := s.start("SELECT pg_advisory_lock(1)")
+	w.Sleep(3 * time.Second)
+	w.Cluster.Start("n3")
+	granted("")
+	if took, expiry := w.Sim.Now().Sub(crashed), 6*time.Second; took > expiry+time.Second {
+		t.Errorf("the lock has outlived its node by %v", took)
+	}
+}

@@ -1,6 +1,7 @@
 package advisory
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -28,7 +29,6 @@ type fastPath struct {
 	reloadAt int
 	// inFlight has, by table, the latest deadline of a commit whose outcome is unknown.
 	inFlight map[int64]hlc.Timestamp
-	started  int64 // wall time at which this incarnation of the node started
 }
 
 func (f *fastPath) markContended(table int64) {
@@ -153,7 +153,9 @@ type heldLock struct {
 	session *Session
 }
 
-// serveTransfer handles transferMethod.
+var errNoHeartbeat = errors.New("the node has had no heartbeat since it started")
+
+// serveTransfer handles transferMethod. It fails until the node knows how long its earlier incarnations were live.
 func (m *Manager) serveTransfer(t env.Task, request transfer) (hlc.Timestamp, error) {
 	if request.Key.Kind == Relation {
 		m.fast.markContended(request.Key.ID)
@@ -180,8 +182,13 @@ func (m *Manager) serveTransfer(t env.Task, request transfer) (hlc.Timestamp, er
 		}
 	}
 	settled := m.fast.inFlight[request.Key.ID]
-	if d := m.cfg.Peers.Directory; d != nil && m.epoch() != 1 { // an earlier incarnation may have left a commit in flight
-		settled = settled.Forward(hlc.Timestamp{Wall: m.fast.started}.Add(d.LivenessExpiry() + weakSlack + m.cfg.Clock.MaxOffset()))
+	if d := m.cfg.Peers.Directory; d != nil {
+		switch expiration, known := d.InheritedExpiration(); {
+		case !known:
+			return hlc.Timestamp{}, errNoHeartbeat
+		case !expiration.IsEmpty(): // an earlier incarnation may have left a commit in flight
+			settled = settled.Forward(expiration.Add(weakSlack))
+		}
 	}
 	return settled, nil
 }

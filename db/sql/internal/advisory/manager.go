@@ -68,7 +68,7 @@ func NewManager(cfg Config) *Manager {
 	if cfg.Peers == nil {
 		cfg.Peers = &gateways.Peers{Env: cfg.Env}
 	}
-	m := &Manager{cfg: cfg, fast: fastPath{contended: map[int64]uint64{}, inFlight: map[int64]hlc.Timestamp{}, started: cfg.Env.Wall()}}
+	m := &Manager{cfg: cfg, fast: fastPath{contended: map[int64]uint64{}, inFlight: map[int64]hlc.Timestamp{}}}
 	m.fast.loading.Free = 1
 	transferMethod.Handle(cfg.Peers, m.serveTransfer)
 	return m
@@ -186,18 +186,20 @@ func (m *Manager) retryAmbiguous(t env.Task, fn func(*kv.TxnHandle) error) error
 	}
 }
 
-// expireOrphans sets Expires in the requests whose epochs have ended. It reports whether the queue
-// has any request that expires.
+// expireOrphans sets Expires in the requests whose epochs have ended, or lowers it if the node has
+// learned a better bound. It reports whether the queue has any request that expires.
 func (m *Manager) expireOrphans(t env.Task, q *queue) bool {
 	for _, r := range q.Requests {
-		if m.cfg.Epochs == nil || !r.Expires.IsEmpty() {
+		if m.cfg.Epochs == nil {
 			continue
 		}
-		if expiration, ended := m.cfg.Epochs.End(t, r.Node, r.Epoch); ended {
+		expires, ended := m.cfg.Epochs.End(t, r.Node, r.Epoch)
+		if r.Mode.weak() {
+			expires = expires.Add(weakSlack)
+		}
+		if ended && (r.Expires.IsEmpty() || expires.Less(r.Expires)) {
 			m.cfg.Env.Probe(ProbeOrphan)
-			if r.Expires = expiration; r.Mode.weak() {
-				r.Expires = expiration.Add(weakSlack)
-			}
+			r.Expires = expires
 		}
 	}
 	return slices.ContainsFunc(q.Requests, func(r *request) bool { return !r.Expires.IsEmpty() })

@@ -34,8 +34,9 @@ type Directory interface {
 	Gateways(t env.Task) ([]Member, error)
 	// Address returns the endpoint of a node, or "" if it is unknown.
 	Address(kv.NodeID) string
-	// LivenessExpiry returns how long a heartbeat is valid.
-	LivenessExpiry() time.Duration
+	// InheritedExpiration returns a timestamp that no heartbeat of the node's earlier incarnations has
+	// exceeded. It is known from the first heartbeat on, and empty if there were none.
+	InheritedExpiration() (_ hlc.Timestamp, known bool)
 }
 
 // Peers is one node's end of the calls.

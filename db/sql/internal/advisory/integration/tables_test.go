@@ -150,3 +150,21 @@ func TestTableLockGoesAroundCutLink(t *testing.T) {
 	a.sleep(10 * time.Second)
 	a.run("BEGIN; LOCK t; COMMIT", "")
 }
+
+// A commit of the crashed incarnation could take effect until five seconds after its liveness record expired.
+func TestTableLockWaitsFromCrashAndNotFromRestart(t *testing.T) {
+	for _, c := range []struct{ down, atLeast, atMost time.Duration }{
+		{0, 5 * time.Second, 12 * time.Second},
+		{15 * time.Second, 0, 3 * time.Second},
+	} {
+		a, _, writer := connect(t)
+		writer.run("UPDATE t SET v = 1", "")
+		a.w.Cluster.Crash("n3")
+		a.sleep(c.down)
+		a.w.Cluster.Start("n3")
+		a.sleep(2 * time.Second)
+		if took := a.timed("BEGIN; LOCK t"); took < c.atLeast || took > c.atMost {
+			t.Errorf("after the node was down for %v, the lock took %v", c.down, took)
+		}
+	}
+}
