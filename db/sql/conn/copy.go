@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"slices"
@@ -263,16 +264,16 @@ func needsWrapping(t *types.Type) bool {
 	return t.Family == types.ArrayFamily || t.Family == types.TupleFamily
 }
 
-// copyType returns the type with which a column's values are parsed. Length and precision are enforced
-// by the INSERT.
+// copyType returns the type with which a column's values are parsed. A built-in type loses its length
+// and precision, which the INSERT enforces.
 func copyType(column *types.Type) *types.Type {
 	switch column.Family {
 	case types.ArrayFamily:
 		return types.ArrayOf(copyType(column.Elem))
-	case types.EnumFamily, types.TupleFamily, types.BitFamily: // BIT without its length would have one bit
+	case types.TupleFamily, types.BitFamily: // BIT without its length would have one bit
 		return column
 	}
-	return types.ByOID(column.OID)
+	return cmp.Or(types.ByOID(column.OID), column)
 }
 
 // copyInsert returns INSERT INTO table (a, b) SELECT c1, c2 FROM ROWS FROM (unnest($1), unnest($2)) AS x (c1, c2),
