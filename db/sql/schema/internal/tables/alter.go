@@ -201,6 +201,7 @@ func restructures(command tree.AlterCommand) bool {
 	return true
 }
 
+// alterIndex runs ALTER INDEX, or an ALTER TABLE that names an index.
 func alterIndex(e *ddl.Statement, s *tree.AlterTable) error {
 	old, i, err := e.Catalog.FindIndex(s.Name, s.Index)
 	if err != nil {
@@ -222,6 +223,9 @@ func alterIndex(e *ddl.Statement, s *tree.AlterTable) error {
 	for _, c := range s.Commands {
 		switch c := c.(type) {
 		case *tree.Rename:
+			if c.What != "" {
+				return sqlstate.New(sqlstate.WrongObjectType, "%q is not a table", t.Indexes[i].Name)
+			}
 			to := c.To
 			if c.New != nil {
 				to = c.New.Table
