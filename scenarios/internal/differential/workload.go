@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"sync" //determinism:ok the corpus is immutable, and the verdict has its digest
+	"time"
 
 	"simulacrum/checker/history"
 	"simulacrum/internal/host/suites"
@@ -29,7 +30,7 @@ var LoadCorpus = sync.OnceValues(func() (*corpus.Corpus, error) {
 
 // Definition returns the workload's entry in the registry.
 func Definition() driver.Definition {
-	return driver.Definition{Name: name, Reads: "think recording", SQL: true, Inputs: suites.SQLScripts,
+	return driver.Definition{Name: name, Reads: "think recording", SQL: true, ChangesSchema: true, Inputs: suites.SQLScripts,
 		Doc: "SQL: mutated and spliced statements of the SQL tests, replayed on PostgreSQL or the built-in reference",
 		New: func(b *driver.Base) (driver.Workload, error) {
 			w := &workload{Opaque: driver.Opaque{Base: b, Key: name}}
@@ -164,6 +165,9 @@ func (c *client) sendClaiming(s session, statement *corpus.Statement, known func
 		err = errorOf(step.Got)
 		claim := known()
 		claim.From, claim.NoWait = cmp.Or(claim.From, op.Call), statement.Mentions("nowait")
+		if statement.Mentions("system") { // docs/sql.md limits this wait of AS OF SYSTEM TIME
+			claim.LockTimeout = time.Second
+		}
 		c.TolerateClaim(op, err, claim)
 	}
 	if step.Got.Code == serial.CodeInternal {
