@@ -12,6 +12,10 @@ import (
 // retransmission is the longest that the network waits before it sends a lost message again.
 const retransmission = 3 * time.Second
 
+// schemaChangeDelay is how long docs/sql.md lets a schema change or a table lock wait beyond the
+// liveness record of a lost node.
+const schemaChangeDelay = 5 * time.Second
+
 // timers returns the times that the database needs, with the knobs of the run.
 func (r *Resolved) timers(knobs []*env.Knob) availability.Timers {
 	knob := func(name string) time.Duration { return time.Duration(r.inForce(knobs, name, 0)) }
@@ -33,8 +37,12 @@ func (r *Resolved) timers(knobs []*env.Knob) availability.Timers {
 		// A server does not ping. It waits for one more of the client's pings than a gateway does.
 		t.LostClient = knob("rpc.ping_interval") + detection + knob("session.grace")
 	}
-	if Workloads().SpeaksSQL(r.Scenario.Workload.Name) { // its table locks and descriptors last as long as its liveness record
-		t.LostGateway = max(t.LostGateway, knob("liveness.expiry")) + t.Failover
+	if name := r.Scenario.Workload.Name; Workloads().SpeaksSQL(name) { // its table locks last as long as its liveness record
+		record := knob("liveness.expiry")
+		if Workloads().ChangesSchema(name) {
+			record += schemaChangeDelay
+		}
+		t.LostGateway = max(t.LostGateway, record) + t.Failover
 	}
 	if bound := time.Duration(r.Scenario.Checks.Failover); bound > 0 {
 		t.Request, t.Failover = min(t.Request, bound/2), bound-min(t.Request, bound/2)

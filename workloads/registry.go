@@ -71,6 +71,9 @@ func (r Registry) Transactional(name string) bool { return r.lookup(name).Transa
 // SpeaksSQL reports whether the clients of a workload must implement SQL.
 func (r Registry) SpeaksSQL(name string) bool { return r.lookup(name).SQL }
 
+// ChangesSchema reports whether the clients of a workload change the schema or lock tables.
+func (r Registry) ChangesSchema(name string) bool { return r.lookup(name).ChangesSchema }
+
 // Reads returns the keys and tables of [workload] that a workload uses, such as "txn.ops".
 func (r Registry) Reads(name string) []string { return strings.Fields(r.lookup(name).Reads) }
 

@@ -15,6 +15,9 @@ type Definition struct {
 	Transactional bool
 	// SQL is set if the clients must implement the interface SQL.
 	SQL bool
+	// ChangesSchema is set if the clients change the schema or lock tables during faults. Those
+	// statements wait longer for a lost node than others do.
+	ChangesSchema bool
 	// Reads lists the keys and tables of [workload] that it uses, space-separated. A scenario that sets
 	// another one gets a warning.
 	Reads string

@@ -21,7 +21,7 @@ const Name = "replay"
 
 // Definition returns the workload's entry in the registry.
 func Definition() driver.Definition {
-	return driver.Definition{Name: Name, Reads: "think txn.long txn.pause replay recording", Transactional: true, SQL: true,
+	return driver.Definition{Name: Name, Reads: "think txn.long txn.pause replay recording", Transactional: true, SQL: true, ChangesSchema: true,
 		Doc: "SQL: generated transactions and schema changes, replayed in timestamp order on a reference database",
 		New: func(b *driver.Base) (driver.Workload, error) {
 			p, err := newPlayback(b.Recording)

@@ -60,7 +60,7 @@ var loans = [...]struct{ relation, table, revoke string }{
 // Definition returns the workload "hidden-data".
 func Definition() driver.Definition {
 	return driver.Definition{
-		Name: name, Reads: "think", SQL: true,
+		Name: name, Reads: "think", SQL: true, ChangesSchema: true,
 		Doc: "SQL: a role tries to read marked values behind privileges, policies and views; no byte that it receives may contain one",
 		New: func(b *driver.Base) (driver.Workload, error) {
 			g, err := grammar.Parse(files, "grammar.txt")

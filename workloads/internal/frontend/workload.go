@@ -15,7 +15,7 @@ import (
 // Definition returns the workload "frontend".
 func Definition() driver.Definition {
 	return driver.Definition{
-		Name: "frontend", Reads: "think", SQL: true,
+		Name: "frontend", Reads: "think", SQL: true, ChangesSchema: true,
 		Doc: "SQL: round trips and models for syntax, COPY, value formats, protocol errors, variables, catalogs, privileges and administration",
 		New: func(b *driver.Base) (driver.Workload, error) {
 			return &workload{Opaque: driver.Opaque{Base: b, Key: historyKey}, shared: environment{grammar: NewGrammar()}}, nil

@@ -15,7 +15,7 @@ import (
 // TableDefinition returns the workload "table-locks".
 func TableDefinition() driver.Definition {
 	return driver.Definition{
-		Name: "table-locks", Reads: "think", SQL: true,
+		Name: "table-locks", Reads: "think", SQL: true, ChangesSchema: true,
 		New: func(b *driver.Base) (driver.Workload, error) {
 			w := &tableWorkload{}
 			w.workload = workload{Opaque: driver.Opaque{Base: b, Key: historyKey}, schema: ledgerSchema, use: w.act}
