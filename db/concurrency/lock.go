@@ -194,15 +194,15 @@ func (l *lock) blocker(finished finishedTxns, g *LockGuard, strength kv.LockStre
 	if first.Kind != WaitNone || strength == kv.LockNone {
 		return first
 	}
-	// The requests ahead wait for this transaction, which has the lock through another copy of the request.
-	if h := l.holder(own); h != nil && h.conflicting(kv.LockExclusive).Covers(strength) {
-		return Wait{}
-	}
+	ownLocks := l.holder(own)
 	for i := range l.queue[:ahead] {
 		p := &l.queue[i]
 		id := p.guard.req.txnID()
 		if p.guard == g || !strength.Conflicts(p.strength) || id == own && own != (keys.TxnID{}) {
 			continue
+		}
+		if ownLocks != nil && ownLocks.conflicting(p.strength) != kv.LockNone {
+			continue // it waits for this transaction, which got its lock through another request
 		}
 		if id == (keys.TxnID{}) && own != (keys.TxnID{}) {
 			// Nobody could find a deadlock with a request that has no transaction, and
@@ -212,7 +212,7 @@ func (l *lock) blocker(finished finishedTxns, g *LockGuard, strength kv.LockStre
 		if finished.find(p.guard.req.meta(), g.req, strength) != nil {
 			continue // it may be waiting for g, and deadlock detection ignores finished transactions
 		}
-		if p.guard.at == l && g.req.meta().MixedLevels && (g.at != l || l.holder(own) != nil) {
+		if p.guard.at == l && g.req.meta().MixedLevels && (g.at != l || ownLocks != nil) {
 			// As in PostgreSQL, a request joins the queue only if a holder blocks it.
 			continue
 		}

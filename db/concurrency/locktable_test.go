@@ -1,6 +1,7 @@
 package concurrency
 
 import (
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -38,7 +39,7 @@ type lockModel struct {
 const modelReadTS = 10
 
 // waits reports whether a request must wait: another transaction holds a conflicting lock, or a
-// conflicting request came before and the own transaction does not have the lock yet.
+// conflicting request came before that does not wait for the own transaction.
 func (m *lockModel) waits(r *modelRequest) bool {
 	for _, h := range m.holders {
 		if h.key != r.key || h.txn == r.txn {
@@ -54,10 +55,10 @@ func (m *lockModel) waits(r *modelRequest) bool {
 	if r.strength == kv.LockNone || r.passes {
 		return false
 	}
-	for _, h := range m.holders {
-		if h.key == r.key && h.txn == r.txn && (h.strength > kv.LockShared || r.strength == kv.LockShared) {
-			return false
-		}
+	waitsForOwn := func(o *modelRequest) bool {
+		return slices.ContainsFunc(m.holders, func(h modelHolder) bool {
+			return h.key == r.key && h.txn == r.txn && (h.strength > kv.LockShared || o.strength > kv.LockShared)
+		})
 	}
 	before := true
 	for _, o := range m.requests {
@@ -71,7 +72,7 @@ func (m *lockModel) waits(r *modelRequest) bool {
 		}
 		switch {
 		case o.key != r.key || o.passes || o.strength == kv.LockNone || !ahead:
-		case o.txn == r.txn && r.txn != 0 || o.txn == 0 && r.txn != 0:
+		case o.txn == r.txn && r.txn != 0 || o.txn == 0 && r.txn != 0 || waitsForOwn(o):
 		case o.strength > kv.LockShared || r.strength > kv.LockShared:
 			return true
 		}
@@ -505,5 +506,27 @@ func TestFullTableWakesWaiterAtSecondLock(t *testing.T) {
 		if g.Waiting().Kind != WaitNone {
 			t.Fatalf("the request still waits for the released lock on %s", letter(i))
 		}
+	}
+}
+
+// A transaction gets a lock through one request while a stronger one is queued. The request between
+// them waits for that lock, so waiting behind it would be a deadlock.
+func TestRequestPassesThoseThatWaitForItsTransaction(t *testing.T) {
+	var lt LockTable
+	meta := func(txn int) kv.TxnMeta { return kv.TxnMeta{ID: txnID(txn), WriteTS: at(1)} }
+	arrive := func(txn int, strength kv.LockStrength) *LockGuard {
+		g := &LockGuard{req: &Request{Txn: &kv.Txn{TxnMeta: meta(txn)}, Locks: []LockSpan{{keys.Span{Key: letter(0)}, strength}}}}
+		lt.Scan(g)
+		return g
+	}
+	lt.AcquireLock(letter(0), meta(3), kv.LockExclusive, kv.Unreplicated)
+	first := arrive(2, kv.LockExclusive)
+	arrive(1, kv.LockShared)
+	write := arrive(2, kv.LockIntent)
+	lt.UpdateLocks(&kv.LockUpdate{Span: keys.Span{Key: letter(0)}, Txn: meta(3), Status: kv.Committed})
+	lt.AcquireLock(letter(0), meta(2), kv.LockExclusive, kv.Unreplicated)
+	lt.Dequeue(first)
+	if write.Waiting().Kind != WaitNone {
+		t.Errorf("the write waits:\n%s", &lt)
 	}
 }
