@@ -57,7 +57,8 @@ func (s PlanShape) DrawExtended(rng *rand.Rand, b Bounds) (*Plan, time.Duration)
 	return s.draw(rng, b, stormEnd), b.To
 }
 
-// draw draws plans until one has a fault of each family in b.Always. It gives up if the bounds seem to allow none.
+// draw draws plans until one has a timed fault, and one of each family in b.Always. It gives up if the
+// bounds seem to allow none.
 func (s PlanShape) draw(rng *rand.Rand, b Bounds, stormEnd time.Duration) (plan *Plan) {
 	const maxDraws = 50
 	if b.To <= b.From || len(b.Model.Topology.Nodes) == 0 {
@@ -75,12 +76,18 @@ func (s PlanShape) draw(rng *rand.Rand, b Bounds, stormEnd time.Duration) (plan 
 		case Lasting:
 			plan = lasting{g, stormEnd}.draw()
 		}
-		if !slices.ContainsFunc(b.Always, isLacking) {
+		if (plan.HasTimedDrawnFault() || len(b.Families) == 0) && !slices.ContainsFunc(b.Always, isLacking) {
 			break
 		}
 	}
 	plan.Sort()
 	return plan
+}
+
+// HasTimedDrawnFault reports whether a drawn fault begins at a fixed time. The others wait for a probe or
+// force a rare path, so a run with only those may test nothing.
+func (p *Plan) HasTimedDrawnFault() bool {
+	return slices.ContainsFunc(p.Faults, func(f Fault) bool { return f.Drawn && f.At.Probe == "" && f.Kind != Buggify })
 }
 
 // givenEnd returns when the given faults with fixed times have ended, but no less than From.

@@ -59,6 +59,11 @@ func (r *Resolved) drawShapedPlan(b nemesis.Bounds) {
 	r.Shape = r.drawShape(b)
 	if !r.extendsWindow || len(b.Families) == 0 {
 		r.Plan = r.Shape.Draw(rng, b)
+		// The other shapes begin after the written faults, which may fill the window.
+		if r.Scenario.Faults.Shape == "" && r.Shape != nemesis.Storm && !r.Plan.HasTimedDrawnFault() {
+			r.Shape = nemesis.Storm
+			r.Plan = r.Shape.Draw(rng, b)
+		}
 		return
 	}
 	var end time.Duration
