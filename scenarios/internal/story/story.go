@@ -61,7 +61,7 @@ func clock(ts hlc.Timestamp) string {
 	return fmt.Sprintf("%d.%06d,%d", ts.Wall/1e9%1000, ts.Wall%1e9/1e3, ts.Logical)
 }
 
-// Evaluated describes a batch that a leaseholder has evaluated.
+// Evaluated describes a batch that a leaseholder has evaluated, except for lookups of ranges.
 func (n *Narrator) Evaluated(r *replica.Replica, ba *kv.BatchRequest, res *batcheval.Result) {
 	var action report.StepAction // of the next step
 	emit := func(txn kv.TxnID, kind report.StepKind, key keys.Key, code reflect.Value, format string, args ...any) {
@@ -90,6 +90,9 @@ func (n *Narrator) Evaluated(r *replica.Replica, ba *kv.BatchRequest, res *batch
 	for i, q := range ba.Requests {
 		locking, key := kv.LockOf(q), q.Span().Key
 		read := func(key keys.Key, code reflect.Value, found string) {
+			if res.Txn == nil && key.Less(keys.Meta2End) { // all operations share these keys, so they would displace the others
+				return
+			}
 			if action = report.ActionGet; locking.Lock != kv.LockNone && res.Txn != nil {
 				action = report.ActionLock
 				found += fmt.Sprintf(", and takes a lock (%s, %s)", locking.Lock, locking.Durability)
