@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"slices"
 	"time"
 
 	"simulacrum/db/hlc"
@@ -42,7 +43,7 @@ type Online struct {
 // none.
 func (c *Cache) Use(o *Online) {
 	c.online = o
-	c.leases = lease.NewManager(lease.Config[*records.Snapshot]{Env: o.Env, DB: o.DB, Clock: o.Clock, Name: o.Name, VersionKey: records.VersionKey,
+	c.leases = lease.NewManager(lease.Config[*records.Snapshot]{Env: o.Env, DB: o.DB, Clock: o.Clock, Name: o.Name, VersionKey: slices.Clone(records.VersionKey),
 		Load: func(t env.Task, tx *kv.TxnHandle) (*records.Snapshot, int64, hlc.Timestamp, error) {
 			s, err := c.read(t, tx)
 			if err != nil {

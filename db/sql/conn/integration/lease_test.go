@@ -151,7 +151,7 @@ func TestRenewalsSpareOpenSchemaChange(t *testing.T) {
 			owner("SELECT 1")
 		}
 		if !slices.ContainsFunc(w.Sim.WaitingTasks(), func(task sim.WaitingTask) bool {
-			return task.Machine == "n2" && slices.ContainsFunc(task.Stack, func(call string) bool { return strings.Contains(call, "lease.claimed") })
+			return task.Machine == "n2" && slices.ContainsFunc(task.Stack, func(call string) bool { return strings.Contains(call, "readClaims") })
 		}) {
 			t.Error("no lease renewal of n2 waits for the claim")
 		}

@@ -224,7 +224,7 @@ func alterIndex(e *ddl.Statement, s *tree.AlterTable) error {
 		switch c := c.(type) {
 		case *tree.Rename:
 			if c.What != "" {
-				return sqlstate.New(sqlstate.WrongObjectType, "%q is not a table", t.Indexes[i].Name)
+				return sqlstate.New(sqlstate.FeatureNotSupported, "the columns and constraints of index %q cannot be renamed", t.Indexes[i].Name)
 			}
 			to := c.To
 			if c.New != nil {
