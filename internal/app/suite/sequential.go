@@ -112,7 +112,7 @@ func (r *suiteRunner) selectsRequest(statements []string) bool {
 }
 
 // judgeInterleavings adds the races to a verdict, and that to the session. The application has not run
-// in these interleavings, so only a broken invariant is a violation. A doubtful race becomes a warning,
+// in these interleavings, so only a broken invariant is a violation. A doubtful race becomes a remark,
 // and the verdict counts those.
 func (r *suiteRunner) judgeInterleavings(s *session, v checker.Verdict, races []*interleave.Race) {
 	r.groups.awaitEarlier(s.trial.seed)

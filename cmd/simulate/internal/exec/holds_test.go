@@ -60,7 +60,7 @@ var holdCases = []struct {
 	{"invariant that fails in a variant", requests("BEGIN; SELECT n FROM t; *INSERT INTO u SELECT n FROM t; COMMIT", addOne, "after the first; "+addOne),
 		[]string{"-each-race", "-seeds=1-1", "-pairs=0", "-always=SELECT 2 / (2 - n) > 0 FROM u"}, run.ExitUnknown, []string{"division by zero"}},
 	{"accepted", requests(overwrite), []string{"-each-race", "-seeds=3-3", "-accept=UPDATE t"}, run.ExitOK, nil},
-	{"doubtful", requests("BEGIN; SELECT n FROM t; UPDATE t SET n = n + 1 WHERE n < 5; COMMIT"), []string{"-each-race", "-seeds=3-3"}, run.ExitOK, []string{"1 doubtful race not counted"}},
+	{"doubtful", requests("BEGIN; SELECT n FROM t; UPDATE t SET n = n + 1 WHERE n < 5; COMMIT"), []string{"-each-race", "-seeds=3-3", "-details"}, run.ExitOK, []string{"not counted, since"}},
 	{"invariant", requests(checkThenGo), []string{"-each-race", "-seeds=3-3", "-always=SELECT n < 2 FROM t"}, run.ExitSafety, []string{"a race breaks an invariant"}},
 }
 

@@ -66,18 +66,18 @@ func TestVerdictsOnData(t *testing.T) {
 		{"migration", script(createTable), []string{lost, "-findings", "-ddl", "-check=true"}, run.ExitOK, "ok; no findings; an injected error reached the caller in 1 run"},
 		{"only errors", script(createTable), []string{lost, "-findings", "-ddl"}, run.ExitVacuous, "a result other than an injected error"},
 		{"duplicate", script(createTable, upsert), []string{"-fault=error 40003 after commit 1", "-findings", "-isolation=read-committed"}, run.ExitSafety, "inserted further rows"},
-		{"warning", script(createTable, "retry "+increment), []string{lost}, run.ExitOK, "same rows again; -findings fails on this"},
+		{"duplicate without -findings", script(createTable, "retry "+increment), []string{lost}, run.ExitSafety, "applied its change to the same rows again"},
 		{"always", script(createTable, "retry "+increment, "do DROP TABLE t"), []string{lost, "-accept=twice: UPDATE t", "-always", balanced}, run.ExitSafety, "an invariant is broken: " + balanced},
 		{"check", script(createTable, "do "+increment, "do UPDATE t SET n = 0"), []string{lost, "-findings", "-check", script("assert SELECT n = 0 FROM t")}, run.ExitSafety, "-check fails: UPDATE t"},
 		{"check gets no faults", script(createTable, "do "+increment), []string{"-fault=cut after commit 2", "-check", script("do " + increment)}, run.ExitVacuous, "and 1 commit are"},
 		{"retry of too much", script(createTable) + "; for i in 1 2; do " + script("do "+increment, "do INSERT INTO t (n) VALUES (0)") + " && break; done; " + script("assert "+balanced),
 			[]string{`-fault=error 40001 before commit 1 of "INSERT t"`, "-findings"}, run.ExitSafety, "the program retried"},
 		{"swallowed", script(createTable, "ignore "+increment, "assert SELECT n = 1 FROM t"), []string{"-fault=error 40001 before commit 1", "-findings"}, run.ExitUnknown, "neither retried nor printed"},
-		{"known failure", script(createTable, "retry DELETE FROM t", "assert SELECT false"), []string{lost, `-known-failures=FAILED (\w+)`}, run.ExitOK, "fail without faults: assert"},
+		{"known failure", script(createTable, "retry DELETE FROM t", "assert SELECT false"), []string{lost, "-details", `-known-failures=FAILED (\w+)`}, run.ExitOK, "fail without faults: assert"},
 		{"bad invariant", "true", []string{"-always=DELETE FROM t"}, run.ExitUsage, "an invariant is one query"},
 		{"bad accept", "true", []string{"-accept=("}, run.ExitUsage, "missing closing )"},
 	} {
-		if !soak.Enabled() && slices.Contains([]string{"warning", "known failure", "only errors", "check gets no faults", "retry of too much", "swallowed"}, c.name) {
+		if !soak.Enabled() && slices.Contains([]string{"duplicate without -findings", "known failure", "only errors", "check gets no faults", "retry of too much", "swallowed"}, c.name) {
 			continue
 		}
 		t.Run(c.name, func(t *testing.T) {
@@ -107,7 +107,7 @@ func TestRetriesAreJudgedByEvidence(t *testing.T) {
 		{"hidden increment", script("retry " + hidden), []string{lost}, run.ExitSafety, "applied its change"},
 		{"lookup", script("do "+insert) + " || " + script("assert SELECT count(*) = 2 FROM t"), []string{"-fault=cut before commit 1"}, run.ExitSafety, "(error reached the caller)"},
 		{"staged row", script("retry " + insert + "; DELETE FROM t"), []string{lost, "-findings"}, run.ExitOK, ": ok"},
-		{"first run differs", eventInRuns("2|3"), []string{lost, "-findings"}, run.ExitOK, "varies without faults"},
+		{"first run differs", eventInRuns("2|3"), []string{lost, "-findings", "-details"}, run.ExitOK, "varies without faults"},
 		{"runs vary", eventInRuns("2|5"), []string{lost, "-findings"}, run.ExitUnknown, "seed the suite's random numbers"},
 		{"DDL without effect", script("retry CREATE TABLE IF NOT EXISTS t (); " + insert), []string{"-each-commit", "-findings"}, run.ExitSafety, "-ddl -fault"},
 	} {

@@ -95,7 +95,8 @@ func testGoRaceCases(t *testing.T) {
 		write(filepath.Base(file), adapt.Replace(string(text)))
 		cases = append(cases, declaration.FindAllStringSubmatch(string(text), -1)...)
 	}
-	cases = slices.DeleteFunc(cases, func(c []string) bool { return c[3] != "" })
+	const inTimer = "TestRaceIssue82771" // docs/reference/go-programs.md states this limit
+	cases = slices.DeleteFunc(cases, func(c []string) bool { return c[3] != "" || c[1] == inTimer })
 	b := compile(t, "-race", ".")
 	for _, c := range cases {
 		if args := "-seeds 1-3 -jobs 1 -run ^" + c[1] + "$"; c[2] == "No" {
