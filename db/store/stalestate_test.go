@@ -132,11 +132,13 @@ func TestLeaseWithoutCacheProtectsReadsAheadOfClock(t *testing.T) {
 // A transaction that has written to a global table reads further ahead than the maximum offset, also
 // on a node that has no replica of that table.
 func TestLeaseWithoutCacheProtectsReadsOfGlobalWriters(t *testing.T) {
-	r := newRules(t, 1, map[string]int64{"closed.lead": int64(2 * time.Second)}) // the new lease must begin before that
+	r := newRules(t, 1, map[string]int64{"raft.tick": int64(50 * time.Millisecond)})
 	r.run(time.Second)
-	readAt := r.at.clock.Now().Add(maxOffset + r.at.store.rcfg.Tunables.ClosedLead)
+	readAt := r.at.clock.NextBound(maxOffset)
 	r.ok(r.begin(readAt), get("k"))
-	r.loseTimestampCache()
+	if lease := r.loseTimestampCache(); !r.at.clock.NextBound(0).Less(readAt) {
+		t.Fatalf("%s has begun too late to test anything about %s", lease, readAt)
+	}
 	if at := r.ok(r.begin(r.at.clock.Now()), put("k", "v")).Txn.WriteTS; at.LessEq(readAt) {
 		t.Errorf("a write at %s invalidates the read at %s", at, readAt)
 	}
