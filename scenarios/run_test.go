@@ -1,10 +1,13 @@
 package scenarios
 
 import (
+	"math"
+	"strings"
 	"testing"
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/checker/history"
 	"simulacrum/db/server"
 	"simulacrum/internal/host/soak"
 	"simulacrum/sim"
@@ -72,4 +75,13 @@ func TestClocksWithin(t *testing.T) {
 		}
 	}
 	x.life.Nemesis.Close()
+}
+
+// A reader that returns a value from the future too early seldom causes a stale read that clients see.
+func TestAcknowledgementAheadOfAllClocksIsAViolation(t *testing.T) {
+	x := laidOut(t, shortened(t, "calm"), Options{})
+	x.life.Recorder.Complete(x.life.Recorder.Invoke("c1", "n1", 0), 0, history.OK, "", history.Timestamp{Wall: math.MaxInt64})
+	if v := x.watch.Verdicts()[0]; v.Valid != checker.Violation || !strings.Contains(v.Summary, "no clock has reached") {
+		t.Errorf("got %v", v)
+	}
 }
