@@ -25,7 +25,7 @@ var specs = flag.String("specs", "", "run all permutations of the specs in this 
 
 // serve starts a cluster as simulate serve -isolation read-committed does, and returns its URL.
 func serve(t *testing.T) string {
-	config := live.Config{Scenario: "../testdata/near.toml", Dialect: "postgresql", Isolation: "read-committed", Pace: live.Fast, HostClock: true,
+	config := live.Config{Scenario: "testdata/fixed-leases.toml", Dialect: "postgresql", Isolation: "read-committed", Pace: live.Fast, HostClock: true,
 		Races: &scenarios.Races{Accept: []string{"."}}} // some scripts lose updates on purpose
 	return live.ForTest(t, config).URL("us-east")
 }
