@@ -149,6 +149,10 @@ func (s lasting) draw() *Plan {
 	first, whole := s.Bounds, s.Bounds
 	first.To = s.stormEnd
 	whole.Given = Swarm(s.Rand, first)
+	// Healing would cut a staggered fault short. Here it would go on where the storm's bounds have not counted it.
+	whole.Given.Faults = slices.DeleteFunc(whole.Given.Faults, func(f Fault) bool {
+		return f.Drawn && f.Stagger > 0 && f.LastStart(s.Model.Topology, f.EarliestStart())+f.For > s.stormEnd
+	})
 	for i := range whole.Given.Faults {
 		// A fault without a duration would end with the window, and not with the storm.
 		if f := &whole.Given.Faults[i]; f.Drawn && f.For == 0 && kinds[f.Kind].lasting {

@@ -42,6 +42,10 @@ func TestOneAtATime(t *testing.T) {
 	}
 }
 
+func isStaggeredBeyond(f Fault, b Bounds) bool {
+	return f.Stagger > 0 && f.LastStart(b.Model.Topology, f.EarliestStart())+f.For > b.To
+}
+
 func TestLasting(t *testing.T) {
 	b := shapeBounds()
 	b.Families = []Family{Process, Power, Network, Disk}
@@ -49,7 +53,9 @@ func TestLasting(t *testing.T) {
 	for seed := range uint64(40) {
 		p, end := Lasting.DrawExtended(stream(seed), b)
 		rest := &Plan{Faults: slices.DeleteFunc(slices.Clone(p.Faults), func(f Fault) bool { return f.At.T < b.To })}
-		if storm := Swarm(stream(seed), b); len(rest.Faults) == 0 || len(p.Faults) != len(storm.Faults)+len(rest.Faults) {
+		storm := Swarm(stream(seed), b)
+		storm.Faults = slices.DeleteFunc(storm.Faults, func(f Fault) bool { return isStaggeredBeyond(f, b) })
+		if len(rest.Faults) == 0 || len(p.Faults) != len(storm.Faults)+len(rest.Faults) {
 			t.Fatalf("got\n%swant more faults after the storm\n%s", p, storm)
 		}
 		m := b.Model
@@ -59,6 +65,19 @@ func TestLasting(t *testing.T) {
 		}
 		if slices.ContainsFunc(p.Faults, func(f Fault) bool { return kinds[f.Kind].lasting && f.For == 0 }) {
 			t.Fatalf("a fault of the storm never heals:\n%s", p)
+		}
+	}
+}
+
+func TestStaggeredFaultsEndWithTheStorm(t *testing.T) {
+	b := shapeBounds()
+	b.Families = []Family{Process}
+	for seed := range uint64(200) {
+		p, _ := Lasting.DrawExtended(stream(seed), b)
+		for _, f := range p.Faults {
+			if isStaggeredBeyond(f, b) {
+				t.Fatalf("seed %d: %s outlasts the storm, which ends at %v", seed, f, b.To)
+			}
 		}
 	}
 }
