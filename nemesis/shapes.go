@@ -44,7 +44,7 @@ func (s PlanShape) Draw(rng *rand.Rand, b Bounds) *Plan {
 // shape needs. It returns the new end of the window.
 func (s PlanShape) DrawExtended(rng *rand.Rand, b Bounds) (*Plan, time.Duration) {
 	// An idle minute costs less in a small cluster, which therefore gets more faults.
-	const lastingTime, maxTurns, nodeTime = time.Minute, 6, 10 * time.Minute
+	const lastingTime, maxTurns, nodeTime = 2 * time.Minute, 6, 10 * time.Minute
 	stormEnd := b.To
 	switch s {
 	case OneAtATime:
@@ -52,13 +52,13 @@ func (s PlanShape) DrawExtended(rng *rand.Rand, b Bounds) (*Plan, time.Duration)
 		affordable := nodeTime / time.Duration(max(len(b.Model.Topology.Nodes), 1)) / turn
 		b.To = max(b.To, b.givenEnd()+turn*min(maxTurns, max(1, affordable)))
 	case Lasting:
-		b.To += max(min(lastingTime, 6*b.Failover), 3*b.Failover).Truncate(time.Millisecond)
+		b.To += max(min(lastingTime, 12*b.Failover), 3*b.Failover).Truncate(time.Millisecond)
 	}
 	return s.draw(rng, b, stormEnd), b.To
 }
 
 // draw draws plans until one has a timed fault, and one of each family in b.Always. It gives up if the
-// bounds seem to allow none.
+// bounds seem to allow none. Guests need no timed fault, since some of their plans only wait for probes.
 func (s PlanShape) draw(rng *rand.Rand, b Bounds, stormEnd time.Duration) (plan *Plan) {
 	const maxDraws = 50
 	if b.To <= b.From || len(b.Model.Topology.Nodes) == 0 {
@@ -76,7 +76,7 @@ func (s PlanShape) draw(rng *rand.Rand, b Bounds, stormEnd time.Duration) (plan 
 		case Lasting:
 			plan = lasting{g, stormEnd}.draw()
 		}
-		if (plan.HasTimedDrawnFault() || len(b.Families) == 0) && !slices.ContainsFunc(b.Always, isLacking) {
+		if (plan.HasTimedDrawnFault() || len(b.Families) == 0 || b.Guests) && !slices.ContainsFunc(b.Always, isLacking) {
 			break
 		}
 	}

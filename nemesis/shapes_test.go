@@ -60,7 +60,7 @@ func TestLasting(t *testing.T) {
 		}
 		m := b.Model
 		m.End = end
-		if rest.Faults[0].For < time.Minute || !rest.Budget(m).Available(end-time.Second) {
+		if rest.Faults[0].For < 2*time.Minute || !rest.Budget(m).Available(end-time.Second) {
 			t.Fatalf("these faults are short, or leave no majority:\n%s", rest)
 		}
 		if slices.ContainsFunc(p.Faults, func(f Fault) bool { return kinds[f.Kind].lasting && f.For == 0 }) {

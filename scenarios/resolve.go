@@ -13,6 +13,7 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/store"
 	"simulacrum/db/version"
+	"simulacrum/internal/verdict/availability"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
@@ -153,7 +154,7 @@ func (s *Scenario) resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	warnOfLimitedSpread(c.Scenario, limit)
 	c.DrawOffsets(limit)
 	r.Offsets = c.Offsets
-	r.drawPlan(c, probes)
+	r.drawPlan(c, probes, r.timers(knobs))
 	if written.Pace.BurstSize == 0 && len(s.Pace.Lull) > 0 { // a long window has many bursts
 		s.Pace.BurstSize = min(s.Pace.BurstSize, minDrawnBurstSize)
 	}
@@ -163,10 +164,11 @@ func (s *Scenario) resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	return r, nil
 }
 
-// drawPlan draws the faults, whose shape may lengthen the run.
-func (r *Resolved) drawPlan(c *spec.Resolved, probes []env.Probe) {
+// drawPlan draws the faults, whose shape may lengthen the run. A single fault is judged only if it also
+// outlasts the locks of the gateway that it hits.
+func (r *Resolved) drawPlan(c *spec.Resolved, probes []env.Probe, timers availability.Timers) {
 	b := r.bounds(r.Model(), probes)
-	b.Failover = r.Failover
+	b.Failover = max(r.Failover, timers.LostGateway+timers.Request)
 	c.DrawPlan(b)
 	s, drawn := r.Scenario, FromSpec(c.Scenario)
 	s.Faults.To, s.Duration, s.Pace.Lull, s.Warnings = drawn.Faults.To, drawn.Duration, drawn.Pace.Lull, drawn.Warnings
