@@ -26,6 +26,7 @@ func singleNode() *scenarios.Scenario {
 	s.Topology.Ranges = 1
 	s.Clocks.MaxOffset = spec.Duration(50 * time.Millisecond) // schema changes wait for it
 	s.Duration = s.Checks.Liveness
+	s.Waive = checker.Waivers{"upgraded-isolation"} // statements may switch to the dialect of PostgreSQL
 	return s
 }
 
