@@ -76,7 +76,7 @@ func (s Shop) Pay(id, account, amount int) error {
 
 // Order stores an order. A nil error acknowledges it.
 func (s Shop) Order(id int) error {
-	return retry(3*time.Second, func(ctx context.Context) error {
+	return retry(1500*time.Millisecond, func(ctx context.Context) error {
 		err := s.insertOrder(ctx, id)
 		if s.Bug == LostOrder && ctx.Err() != nil {
 			return nil
