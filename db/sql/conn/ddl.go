@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/sql/internal/txnstate"
 	"simulacrum/db/sql/lease"
 	"simulacrum/db/sql/schema"
+	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/sim/env"
 )
@@ -174,13 +175,20 @@ func (c *Conn) editSchema(t env.Task, fn func(e *schema.Editor) error) error {
 
 // excludeWriters locks the tables that earlier attempts of a change in one transaction have scanned.
 // Any write to them before its commit makes it retry, so on a busy table it would never finish.
+//
+// The wait is limited, because a holder of such a table may be waiting for this transaction's turn. The
+// locks only help progress, so the change goes on without one that it does not get.
 func (c *Conn) excludeWriters(t env.Task) error {
-	if c.schema.conflicts == 0 || len(c.schema.scanned) == 0 || c.txn.cat != nil {
+	if c.internal || c.schema.conflicts == 0 || len(c.schema.scanned) == 0 || c.txn.cat != nil {
 		return nil
 	}
+	o := c.lockOptions(advisory.Shared)
+	o.Timeout = min(time.Duration(c.schema.conflicts)*time.Second, maxSchemaBackoff)
 	for _, id := range c.schema.scanned {
-		if err := (tableLocker{c, t}).acquire(schema.TableKey(id), advisory.Shared); err != nil {
-			return err
+		if _, err := c.locks.Lock(t, schema.TableKey(id), o); err != nil {
+			if code := sqlstate.CodeOf(err); code != sqlstate.LockNotAvailable && code != sqlstate.DeadlockDetected {
+				return err
+			}
 		}
 	}
 	return c.txn.tx.ReadLatest(t)

@@ -51,3 +51,17 @@ func TestChangeInOneTransactionOutlastsWriters(t *testing.T) {
 	}
 	s.expect("SELECT count(*) FROM t@i", fmt.Sprintf("count\n  %d\n", rows))
 }
+
+// Another session holds the table in a mode that lets the change commit, but not lock it. That
+// session could be waiting for the turn.
+func TestRetriedChangeDoesNotInsistOnTableLock(t *testing.T) {
+	w := sqltest.Regions(t, 1, map[string]int64{"sql.online": 1})
+	s := openSession(t, w, 2)
+	s.run("CREATE TABLE t (k INT PRIMARY KEY, n INT NOT NULL); INSERT INTO t VALUES (-1, -1)")
+	openSession(t, w, 1).run("BEGIN; LOCK TABLE t IN ROW EXCLUSIVE MODE")
+	stop := openSession(t, w, 0).keepRunning(func(i int) string { return fmt.Sprintf("INSERT INTO t VALUES (%d, %[1]d)", i) })
+	changed := s.start("CREATE INDEX i ON t (n); ALTER TABLE t ADD CHECK (n = k)")
+	w.Sleep(5 * time.Second)
+	stop()
+	changed("")
+}
