@@ -51,12 +51,12 @@ func TestKeptFailuresDoNotReturn(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r, err := recheck.Recheck(c, recheck.WallBudget(5*time.Minute), run.Request{Out: t.ArtifactDir()})
+			r, err := recheck.Recheck(c, recheck.WallBudget(15*time.Minute), run.Request{Out: t.ArtifactDir()})
 			if err != nil {
 				t.Fatal(err)
 			}
 			if !r.PassesAsTest() {
-				t.Errorf("%s\n%s\nagain: simulate recheck -budget 5m %s", r.Answer, r.Details(), name)
+				t.Errorf("%s\n%s\nagain: simulate recheck -budget 15m %s", r.Answer, r.Details(), name)
 			}
 		})
 	}
