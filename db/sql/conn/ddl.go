@@ -177,7 +177,7 @@ func (c *Conn) editSchema(t env.Task, fn func(e *schema.Editor) error) error {
 // Any write to them before its commit makes it retry, so on a busy table it would never finish.
 //
 // The wait is limited, because a holder of such a table may be waiting for this transaction's turn. The
-// locks only help progress, so the change goes on without one that it does not get.
+// locks only help progress, so the change continues without one that it does not get.
 func (c *Conn) excludeWriters(t env.Task) error {
 	if c.internal || c.schema.conflicts == 0 || len(c.schema.scanned) == 0 || c.txn.cat != nil {
 		return nil
