@@ -58,6 +58,17 @@ func (r *runner) parse(sql string) (*portal.Statement, error) {
 	return r.statement(all[0].Tree), nil
 }
 
+// withoutPosition removes the position from an error of an internal statement, whose text the client has not seen.
+func withoutPosition(err error) error {
+	e, ok := err.(*sqlstate.Error)
+	if !ok || e.Position == 0 {
+		return err
+	}
+	own := *e
+	own.Position = 0
+	return &own
+}
+
 // run plans and executes an internal statement with the table privileges of cat, and records the shared
 // tables that it uses.
 func (r *runner) run(cat *schema.Catalog, s *portal.Statement, emit func(*types.Batch) error) error {
@@ -100,7 +111,7 @@ func (r *runner) Run(sql string, emit func(b *types.Batch) error) error {
 	}
 	r.maintains = true
 	defer func() { r.maintains = false }()
-	return r.run(r.cat.As(schema.Root), s, emit)
+	return withoutPosition(r.run(r.cat.As(schema.Root), s, emit))
 }
 
 // RunAs is Run with the privileges and policies of a user. It records the number of rows for the
@@ -115,9 +126,9 @@ func (r *runner) RunAs(user, sql string, emit func(b *types.Batch) error) error 
 	defer func() { c.schema.filled = r.affected }()
 	if user == c.vars.Schema.User {
 		defer c.vars.RunAs(user)()
-		return r.run(r.cat.As(user), s, emit)
+		return withoutPosition(r.run(r.cat.As(user), s, emit))
 	}
-	return guard{c, r.t}.restrictTo(user, func() error { return r.run(r.cat.As(user), s, emit) })
+	return withoutPosition(guard{c, r.t}.restrictTo(user, func() error { return r.run(r.cat.As(user), s, emit) }))
 }
 
 // Prepare implements schema.Runner.
@@ -126,7 +137,7 @@ func (r *runner) Prepare(sql string) error {
 	if err != nil {
 		return err
 	}
-	return r.c.resolve(r.cat.As(schema.Root), s)
+	return withoutPosition(r.c.resolve(r.cat.As(schema.Root), s))
 }
 
 // Describe implements schema.Runner.

@@ -1,12 +1,15 @@
 package integration
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"simulacrum/cluster/sqltest"
+	"simulacrum/db/kv"
+	"simulacrum/db/sql/sqlstate"
 	"simulacrum/sim/env"
 )
 
@@ -64,4 +67,16 @@ func TestRetriedChangeDoesNotInsistOnTableLock(t *testing.T) {
 	w.Sleep(5 * time.Second)
 	stop()
 	changed("")
+}
+
+func TestErrorOfInternalStatementHasNoPosition(t *testing.T) {
+	s := openSession(t, sqltest.New(t, 1), 0)
+	s.run("CREATE TABLE t (k INT PRIMARY KEY, d INT); BEGIN")
+	s.w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
+		err := s.conn.Query(task, "ALTER TABLE t ALTER d TYPE INT USING missing", &printer{new(strings.Builder), nil})
+		if e, ok := errors.AsType[*sqlstate.Error](err); !ok || e.Code != sqlstate.UndefinedColumn || e.Position != 0 {
+			t.Errorf("got %#v", err)
+		}
+		return nil
+	})
 }
