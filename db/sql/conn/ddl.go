@@ -22,6 +22,7 @@ import (
 type schemaAttempt struct {
 	stale     bool         // the cached descriptors may be old, so read the newest
 	atomic    bool         // make the change in one transaction, not as a job
+	stepwise  bool         // the running statement may start a job
 	backfill  bool         // the job's next step only writes rows
 	conflicts int          // how often the change has conflicted with other changes
 	filled    int64        // the rows that the last change has stored from a query, for its tag
@@ -64,7 +65,8 @@ func (c *Conn) execDDL(t env.Task, n *portal.Statement, last bool) error {
 			return err
 		}
 	}
-	c.schema.atomic = false
+	c.schema.atomic, c.schema.stepwise = false, stepwise
+	defer func() { c.schema.stepwise = false }()
 	var job *schema.Job
 	var truncated []*catalog.Table
 	change := func(e *schema.Editor) error {
@@ -179,10 +181,12 @@ func (c *Conn) editSchema(t env.Task, fn func(e *schema.Editor) error) error {
 // The wait is limited, because a holder of such a table may be waiting for this transaction's turn. The
 // locks only help progress, so the change continues without one that it does not get.
 func (c *Conn) excludeWriters(t env.Task) error {
-	if c.internal || c.schema.conflicts == 0 || len(c.schema.scanned) == 0 || c.txn.cat != nil {
+	// A statement keeps its locks while it waits for its job, which needs the turn for each step.
+	if c.internal || c.schema.stepwise || c.schema.conflicts == 0 || len(c.schema.scanned) == 0 || c.txn.cat != nil {
 		return nil
 	}
-	o := c.lockOptions(advisory.Shared)
+	// SHARE would admit a transaction that locks rows, and then waits for the table while the rewrite waits for them.
+	o := c.lockOptions(advisory.Exclusive)
 	o.Timeout = min(time.Duration(c.schema.conflicts)*time.Second, maxSchemaBackoff)
 	for _, id := range c.schema.scanned {
 		if _, err := c.locks.Lock(t, schema.TableKey(id), o); err != nil {

@@ -80,3 +80,58 @@ func TestErrorOfInternalStatementHasNoPosition(t *testing.T) {
 		return nil
 	})
 }
+
+// A transaction that held row locks, and then waited for the table, would be in a deadlock with the change.
+func TestRetriedChangeExcludesRowLocks(t *testing.T) {
+	w := sqltest.Regions(t, 1, map[string]int64{"sql.online": 1})
+	s, observer := openSession(t, w, 2), openSession(t, w, 0)
+	s.run("CREATE TABLE t (k INT PRIMARY KEY, n INT NOT NULL); INSERT INTO t VALUES (-1, -1)")
+	openSession(t, w, 1).run("BEGIN; LOCK TABLE t IN ROW SHARE MODE")
+	stop := openSession(t, w, 0).keepRunning(func(i int) string { return fmt.Sprintf("INSERT INTO t VALUES (%d, %[1]d)", i) })
+	changed := s.start("CREATE INDEX i ON t (n); ALTER TABLE t ADD CHECK (n = k)")
+	var out strings.Builder
+	w.Do(func(task env.Task, _ env.Env, _ *kv.DB) (err error) {
+		for i := 0; i < 100 && err == nil; i++ {
+			const waiting = "SELECT mode FROM pg_locks WHERE locktype = 'relation' AND NOT granted"
+			err = errors.Join(observer.conn.Query(task, waiting, &printer{&out, nil}), task.Sleep(100*time.Millisecond))
+		}
+		return err
+	})
+	if !strings.Contains(out.String(), " ExclusiveLock") {
+		t.Error("the change has not waited for the session that may lock rows")
+	}
+	stop()
+	changed("")
+}
+
+// Between two attempts, another change of the same table gets the turn.
+func TestRetriedChangeReleasesTableBeforeItQueues(t *testing.T) {
+	w := sqltest.Regions(t, 1, map[string]int64{"sql.online": 1})
+	s, other := openSession(t, w, 2), openSession(t, w, 0)
+	s.run("CREATE TABLE t (k INT PRIMARY KEY, n INT NOT NULL); INSERT INTO t VALUES (1, 1)")
+	changed := s.start("CREATE INDEX i ON t (n); ALTER TABLE t ADD CHECK (n = k); SELECT crdb_internal.force_retry('10s')")
+	w.Sleep(4 * time.Second)
+	other.run("ALTER TABLE t ALTER n SET DEFAULT 1")
+	changed("")
+}
+
+// While a change of a type runs as one transaction and fails, the column becomes nullable, so the retry
+// is a job. Writers must not wait for that job.
+func TestRetryAsJobLocksNoTable(t *testing.T) {
+	for delay := time.Duration(0); delay < 2*time.Second; delay += 400 * time.Millisecond {
+		w := sqltest.Regions(t, 1, map[string]int64{"sql.online": 1})
+		s, other := openSession(t, w, 2), openSession(t, w, 0)
+		s.run("CREATE TABLE t (k INT PRIMARY KEY, n INT NOT NULL); INSERT INTO t VALUES (-1, -1)")
+		stop := openSession(t, w, 0).keepRunning(func(i int) string { return fmt.Sprintf("INSERT INTO t VALUES (%d, '1')", i) })
+		changed := s.start("ALTER TABLE t ALTER n TYPE TEXT USING n::TEXT")
+		w.Sleep(delay)
+		other.run("ALTER TABLE t ALTER n DROP NOT NULL")
+		for range 40 {
+			w.Sleep(100 * time.Millisecond)
+			other.expect(`SELECT count(*) FROM pg_locks WHERE mode = 'ExclusiveLock' AND locktype = 'relation'
+				AND EXISTS (SELECT FROM [SHOW JOBS] WHERE status = 'running' AND description LIKE '%TYPE TEXT%')`, "count\n  0\n")
+		}
+		changed("")
+		stop()
+	}
+}
