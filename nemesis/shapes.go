@@ -149,7 +149,7 @@ func (s lasting) draw() *Plan {
 	first, whole := s.Bounds, s.Bounds
 	first.To = s.stormEnd
 	whole.Given = Swarm(s.Rand, first)
-	// Healing would cut a staggered fault short. Here it would go on where the storm's bounds have not counted it.
+	// No healing follows this storm, so a staggered fault could continue past the window whose bounds were checked.
 	whole.Given.Faults = slices.DeleteFunc(whole.Given.Faults, func(f Fault) bool {
 		return f.Drawn && f.Stagger > 0 && f.LastStart(s.Model.Topology, f.EarliestStart())+f.For > s.stormEnd
 	})

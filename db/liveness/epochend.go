@@ -31,7 +31,7 @@ func (e *entry) noteEnd(end epochEnd) {
 }
 
 // EpochEnd reports whether a node's epoch is known to be over, and if so returns a timestamp that no
-// heartbeat of that epoch has exceeded. A later call can return an earlier one.
+// heartbeat of that epoch has exceeded. The timestamp decreases if the node learns a tighter bound.
 func (l *Liveness) EpochEnd(n kv.NodeID, epoch int64) (_ hlc.Timestamp, ended bool) {
 	if e := l.entry(n); e != nil {
 		for _, end := range e.ends {
@@ -49,8 +49,8 @@ func (l *Liveness) InheritedExpiration() (_ hlc.Timestamp, known bool) {
 	return l.inherited, l.beats > 0
 }
 
-// publishEpochEnd tells all nodes which record the first heartbeat after a restart has replaced. They
-// would otherwise go by that heartbeat, and the old epoch's locks would last as if the node had just crashed.
+// publishEpochEnd gossips the record that the first heartbeat after a restart has replaced. Otherwise
+// nodes would use that heartbeat's later expiration, and the old epoch's locks would last too long.
 func (l *Liveness) publishEpochEnd(last Seen) {
 	if err := l.cfg.Gossip.PublishVersion(gossip.EpochEndKey(l.self), last.Encode(nil), last.Version, 0); err != nil {
 		l.e.Log("liveness: the end of %s cannot be published: %v", &last.Record, err)

@@ -175,7 +175,7 @@ func (c *Conn) editSchema(t env.Task, fn func(e *schema.Editor) error) error {
 	return c.writeSchema(t, e)
 }
 
-// excludeWriters locks the tables that earlier attempts of a change in one transaction have scanned.
+// excludeWriters tries to lock the tables that earlier attempts of a change in one transaction have scanned.
 // Any write to them before its commit makes it retry, so on a busy table it would never finish.
 //
 // The wait is limited, because a holder of such a table may be waiting for this transaction's turn. The

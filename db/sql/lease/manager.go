@@ -43,7 +43,7 @@ type Manager[S any] struct {
 	used   bool          // a transaction has asked since the last renewal
 	next   time.Duration // by the monotonic clock: when to try again without a lease
 	rows   int64         // that were ever written
-	// stalled is set if the last renewal has waited in vain for an intent on the version.
+	// stalled is set if the last renewal was blocked by an intent on the version.
 	stalled bool
 }
 
@@ -317,7 +317,7 @@ func (m *Manager[S]) renew(t env.Task) error {
 const commitPatience = time.Second
 
 // readClaims returns the claims. The same batch waits for an intent on the catalog's version, unless
-// that has not helped the last time.
+// the previous renewal was blocked there too.
 func (m *Manager[S]) readClaims(t env.Task, tx *kv.TxnHandle) ([]record, error) {
 	h, prefix := kv.Header{LockTimeout: commitPatience}, key(claims)
 	if m.stalled {
