@@ -13,7 +13,10 @@ import (
 	"simulacrum/sim/env"
 )
 
-var _ nemesis.EventCauser = (*Cluster)(nil)
+var (
+	_ nemesis.EventCauser = (*Cluster)(nil)
+	_ nemesis.Isolator    = (*causing)(nil)
+)
 
 // raceEvent is an event of the database that races can cause.
 type raceEvent struct {
@@ -104,6 +107,14 @@ func (e *causing) Count() int64 {
 		return 1
 	}
 	return 0
+}
+
+// Isolated implements nemesis.Isolator.
+func (e *causing) Isolated() string {
+	if !slices.Contains(e.isolations, e) {
+		return ""
+	}
+	return e.cutOff.Name()
 }
 
 // Heal implements nemesis.Effect. A request that has begun is completed.

@@ -73,7 +73,8 @@ func (d *Disruption) Involves(name string) bool {
 	})
 }
 
-// Disruptions returns the occurrences of faults that had an effect, in order of time.
+// Disruptions returns the occurrences of faults that had an effect, in order of time. A race is a hold,
+// and each crash or partition that it has caused.
 func Disruptions(reports []Report, m Model) (all []Disruption) {
 	for _, report := range reports {
 		for _, each := range report.Each() {
@@ -81,6 +82,10 @@ func Disruptions(reports []Report, m Model) (all []Disruption) {
 			keepsDown := each.Fault.Kind.cost() == outage || each.Fault.Kind == Pause
 			if each.Count > 0 || keepsDown || each.Fault.Kind == Race || each.Fault.Kind == Decommission {
 				all = append(all, m.disruption(each))
+			}
+			for _, caused := range each.Hits[0].caused {
+				caused.End = min(caused.End, each.End)
+				all = append(all, m.disruption(caused))
 			}
 		}
 	}

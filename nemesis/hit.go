@@ -17,6 +17,7 @@ type Hit struct {
 	evidence []evidence
 	delay    time.Duration // see Disruption
 	rangeID  int64         // likewise
+	caused   []Report      // the crashes and partitions by which a race has caused its events; they end with it at the latest
 }
 
 // Each is a report for each time that a fault was done, and where it took its endpoints one

@@ -65,6 +65,12 @@ type EventCauser interface {
 	Cause(event, node string, rangeID int64) Effect
 }
 
+// Isolator is an Effect of Cause that may cut a node off from the others to make its event happen.
+type Isolator interface {
+	// Isolated returns the node that is cut off now, or "".
+	Isolated() string
+}
+
 // RaceEventsOf returns the events of a system that is no EventCauser: crash, power-loss, and the
 // buggify paths among its probes.
 func RaceEventsOf(probes []env.Probe, limit time.Duration) (events []RaceEvent) {
@@ -299,8 +305,9 @@ type race struct {
 	since    time.Duration // the first of them has been tried
 	effect   Effect        // that causes the first of them; nil until its first poll
 	poll     env.Timer
-	happened int64 // events
-	downed   bool  // the race keeps the node down
+	happened int64  // events
+	downed   bool   // the race keeps the node down
+	isolated string // the node that the effect has cut off, or ""
 }
 
 // arrangeRace holds the task that has reached the fault's point. The event is caused by later events
@@ -352,7 +359,12 @@ func (c *race) step() {
 			c.heal(other.fault, other.occurrence)
 		}
 	}
-	if event := c.events[0]; c.cause(event) {
+	event := c.events[0]
+	happened := c.cause(event)
+	if isolator, ok := c.effect.(Isolator); ok {
+		c.noteIsolated(isolator.Isolated())
+	}
+	if happened {
 		c.world.Log("nemesis: %s has happened to %s, held at %s", event, c.node, c.point.cellName())
 		c.races.cells.Fill(c.point.cellName(), event)
 		c.happened++
@@ -368,11 +380,32 @@ func (c *race) step() {
 	}
 }
 
+// nextEvent heals the effect of the current event, unless that is the last, which lingers.
 func (c *race) nextEvent() {
 	if c.events, c.since = c.events[1:], c.now(); len(c.events) > 0 {
 		c.effect.Heal()
 		c.effect = nil
+		c.noteIsolated("")
 	}
+}
+
+// noteIsolated records which node the race's effect keeps isolated from now on.
+func (c *race) noteIsolated(node string) {
+	if node == c.isolated {
+		return
+	}
+	if c.isolated != "" {
+		c.occurrence.caused[len(c.occurrence.caused)-1].End = c.now()
+	}
+	if c.isolated = node; node != "" {
+		c.noteCaused(Fault{Kind: Partition, Shape: Isolate}, node)
+	}
+}
+
+// noteCaused records that the race has begun to do to a node what another kind of fault does.
+func (c *race) noteCaused(f Fault, node string) {
+	f.Who = [][]string{{node}}
+	c.occurrence.caused = append(c.occurrence.caused, Report{Fault: f, Start: c.now(), End: Forever, Hits: []Hit{{}}})
 }
 
 // cause advances the event, and reports whether it has happened.
@@ -400,8 +433,10 @@ func (c *race) endProcess(event string) (happened bool) {
 	c.downed = true
 	c.endpoint(c.node).down++
 	if event == EventCrash {
+		c.noteCaused(Fault{Kind: Crash}, c.node)
 		return c.t.Crash(c.node)
 	}
+	c.noteCaused(Fault{Kind: PowerLoss}, c.node)
 	before := c.races.scheduler.LossyPowerLosses()
 	c.t.PowerLoss([]string{c.node})
 	c.effect.Heal()

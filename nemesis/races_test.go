@@ -51,6 +51,48 @@ func TestEventCauserGetsRangeOfTask(t *testing.T) {
 	rig.check(t, []runCase{{raceAtP + "for 9ms event=never", "1s n1 p r2", "1s hold t1, never on n1 r2; 1.009s heal hold t1, heal never on n1 r2", ""}})
 }
 
+// isolatingTarget isolates n2 during the second and third poll of an event that never happens.
+type isolatingTarget struct{ *fullTarget }
+
+type isolatingEffect struct {
+	Effect
+	polls int
+}
+
+func (t isolatingTarget) Cause(event, _ string, _ int64) Effect {
+	return &isolatingEffect{Effect: t.start("%s", event)}
+}
+
+func (e *isolatingEffect) Isolated() string {
+	if e.polls++; e.polls == 2 || e.polls == 3 {
+		return "n2"
+	}
+	return ""
+}
+
+func TestDisruptionsOfRacesIncludeWhatTheyCause(t *testing.T) {
+	for fault, want := range map[string]string{
+		"event=crash linger=80ms":      "crash n1 1.02s-1.1s",
+		"event=power-loss linger=80ms": "power-loss n1 1.02s-1.1s",
+		"for 1s event=never":           "partition isolate n2 1.002s-1.006s",
+		"for 5ms event=never":          "partition isolate n2 1.002s-1.005s",
+		"for 10ms event=crash":         "",
+	} {
+		rig := newRig()
+		rig.wrap = func(t *fullTarget) Target { return isolatingTarget{t} }
+		r, _ := rig.run(t, raceAtP+fault, "1s n1 p")
+		var got []string
+		for _, d := range Disruptions(r.Reports(), Model{Topology: threeRegions}) {
+			if d.Disables() {
+				got = append(got, fmt.Sprintf("%s %v-%v", d.Name, d.From, d.To))
+			}
+		}
+		if strings.Join(got, ", ") != want {
+			t.Errorf("%s: got %q, want %q", fault, got, want)
+		}
+	}
+}
+
 func TestAtMostFourRacesArePending(t *testing.T) {
 	plan := raceAtP + "event=a\n" + strings.Repeat(raceAtP+"for 20ms event=never\n", 5)
 	r, _ := newRig().run(t, plan, "1ms n1 p t1; 2ms n1 p t2; 3ms n1 p t3; 4ms n1 p t4; 5ms n1 p t5; 6ms n1 p t6; 50ms n1 p t6")

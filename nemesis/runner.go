@@ -113,7 +113,8 @@ type occurrence struct {
 	timer env.Timer
 
 	evidence []evidence
-	rangeID  int64 // of a held task
+	rangeID  int64    // of a held task
+	caused   []Report // see Hit
 }
 
 // endpoint is what the runner holds against one process. Faults overlap: it is
@@ -299,7 +300,8 @@ func (r *Runner) Reports() []Report {
 		rep.Hits = slices.Clone(rep.Hits)
 		rep.idleParameters = idleParameters(x.degradations)
 		for i, o := range x.begun {
-			if rep.Hits[i].rangeID = o.rangeID; o.delay != nil {
+			rep.Hits[i].rangeID, rep.Hits[i].caused = o.rangeID, slices.Clone(o.caused)
+			if o.delay != nil {
 				rep.Hits[i].delay = o.delay()
 			}
 			for _, e := range o.evidence {
