@@ -81,7 +81,8 @@ type Context struct {
 
 	repeated   int // parts of the plan are being built again and again: keep what is compiled
 	programs   map[program]*scalar.Program
-	commitWith *plan.Mutate // its last write commits the transaction
+	hasRead    map[plan.Node]bool // see pageSizes
+	commitWith *plan.Mutate       // its last write commits the transaction
 
 	uses        []plan.Version  // of the plans that have started
 	writing     bool            // a plan that writes rows is running

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"simulacrum/db/sql/fetch"
+	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
 )
@@ -28,6 +29,23 @@ func (c *Context) sizes() *Sizes {
 		c.Sizes = Sizes{Sizes: fetch.SizesOf(c.Env), SpillBytes: c.Env.Knob(knobSpillBytes)}
 	}
 	return &c.Sizes
+}
+
+// pageSizes returns the sizes with which a node of the plan starts to read. Only its first run has small
+// pages. They double within a run, but a subquery would otherwise start small again for each outer row.
+func (c *Context) pageSizes(n plan.Node) fetch.Sizes {
+	sizes := c.sizes().Sizes
+	if c.repeated == 0 {
+		return sizes
+	}
+	if c.hasRead[n] {
+		return fetch.Sizes{BatchRows: sizes.BatchRows}
+	}
+	if c.hasRead == nil {
+		c.hasRead = map[plan.Node]bool{}
+	}
+	c.hasRead[n] = true
+	return sizes
 }
 
 // batchRows returns the number of rows at which an operator ends a batch.

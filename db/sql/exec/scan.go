@@ -47,7 +47,7 @@ func (s *scan) start() error {
 	}
 	s.in, err = fetch.NewScanner(s.c.Txn, fetch.Spec{
 		Table: s.n.Table, Index: s.n.Index, Columns: columnIDs(s.n.Fetch), Locking: s.n.Locking, Probe: s.c.ProbeReads, LockTimeout: s.c.LockTimeout,
-		Reverse: s.n.Reverse, Limit: s.n.Limit, Hint: s.n.Hint, Sizes: s.c.sizes().Sizes,
+		Reverse: s.n.Reverse, Limit: s.n.Limit, Hint: s.n.Hint, Sizes: s.c.pageSizes(s.n),
 	}, spans)
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/internal/host/soak"
+	"simulacrum/sim"
 	"simulacrum/sim/env"
 )
 
@@ -87,4 +88,23 @@ func TestPortalReadsPages(t *testing.T) {
 		return nil
 	})
 	w.ExpectProbes(rules.CursorSnapshot)
+}
+
+func TestSmallPagesDoNotMultiplyWithRescans(t *testing.T) {
+	elapsed := func(pageRows int64) sim.Time {
+		w := sqltest.With(t, 3, map[string]int64{"sql.page.rows": pageRows})
+		var slowest sim.Time
+		for node := range 2 { // one of them is remote from the leaseholder
+			s := openSession(t, w, node)
+			s.run("SET distsql = off")
+			s.run("CREATE TABLE IF NOT EXISTS t (k INT PRIMARY KEY, n INT); UPSERT INTO t SELECT i, i FROM generate_series(1, 50) AS g (i)")
+			start := w.Sim.Now()
+			s.run("SELECT (SELECT k FROM t WHERE n >= i ORDER BY n LIMIT 1) FROM generate_series(1, 50) AS g (i)")
+			slowest = max(slowest, w.Sim.Now()-start)
+		}
+		return slowest
+	}
+	if small, usual := elapsed(1), elapsed(1000); small > 2*usual {
+		t.Errorf("the query takes %v with small pages, and %v without", small, usual)
+	}
 }
