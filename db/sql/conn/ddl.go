@@ -20,16 +20,21 @@ import (
 // schemaAttempt selects how the next attempt of a transaction reads and changes the schema. It
 // outlives KV transactions, because a failed attempt decides what the next one does differently.
 type schemaAttempt struct {
-	stale     bool         // the cached descriptors may be old, so read the newest
-	atomic    bool         // make the change in one transaction, not as a job
-	stepwise  bool         // the running statement may start a job
-	backfill  bool         // the job's next step only writes rows
-	conflicts int          // how often the change has conflicted with other changes
-	filled    int64        // the rows that the last change has stored from a query, for its tag
-	claim     *lease.Claim // for the next KV transaction, or nil
-	within    exec.Within  // limits the scans of a backfill step
-	scanned   []catalog.ID // the shared tables whose rows earlier attempts of the statements have read
+	stale       bool         // the cached descriptors may be old, so read the newest
+	atomic      bool         // make the change in one transaction, not as a job
+	stepwise    bool         // the running statement may start a job
+	backfill    bool         // the job's next step only writes rows
+	conflicts   int          // how often the change has conflicted with other changes
+	filled      int64        // the rows that the last change has stored from a query, for its tag
+	claim       *lease.Claim // for the next KV transaction, or nil
+	within      exec.Within  // limits the scans of a backfill step
+	scanned     []catalog.ID // the shared tables whose rows earlier attempts of the statements have read
+	failedUnder []int64      // the versions of the catalog under which earlier attempts to write rows have failed
 }
+
+// overtaken reports whether attempts have failed under two versions of the catalog. One change makes many
+// writers retry, and those should not then run one at a time.
+func (a *schemaAttempt) overtaken() bool { return len(a.failedUnder) >= 2 }
 
 func (a *schemaAttempt) takeClaim() *lease.Claim {
 	claim := a.claim
@@ -127,7 +132,7 @@ func (c *Conn) editSchema(t env.Task, fn func(e *schema.Editor) error) error {
 		return floatingCatalog{c, t}.edit(advisory.AccessExclusive, fn)
 	}
 	x, online := c.txn, c.s.catalogs.Online()
-	queue := (c.schema.conflicts > 0 || online) && !c.schema.backfill && x.steps == 0 && x.cat == nil
+	queue := !c.schema.backfill && x.steps == 0 && x.cat == nil
 	if queue {
 		if err := schema.InTurn(t, x.tx); err != nil {
 			return err

@@ -135,3 +135,19 @@ func TestRetryAsJobLocksNoTable(t *testing.T) {
 		stop()
 	}
 }
+
+// Each change of any table ends the descriptors that an upgraded transaction uses.
+func TestSlowWriterOutlastsChangesOfOtherTables(t *testing.T) {
+	for online := range int64(2) {
+		w := sqltest.Regions(t, 1, map[string]int64{"sql.online": online})
+		s := openSession(t, w, 2)
+		s.run("CREATE TABLE t (k INT PRIMARY KEY); CREATE TABLE other (n INT)")
+		stop := openSession(t, w, 0).keepRunning(func(i int) string { return fmt.Sprintf("ALTER TABLE other ALTER n SET DEFAULT %d", i) })
+		w.Sleep(time.Second)
+		s.start("INSERT INTO t SELECT 1 FROM pg_sleep(5)")("")
+		s.expect("SELECT count(*) FROM t", "count\n  1\n")
+		if stop() == 0 {
+			t.Error("no change has finished")
+		}
+	}
+}

@@ -91,7 +91,7 @@ func IDText(id catalog.ID) []byte {
 	return b
 }
 
-// TurnKey is the first key that a retried schema change writes.
+// TurnKey is the first key that a schema change writes, so that changes run one after the other.
 var TurnKey = SystemKey(VersionTable, "turn")
 
 // SequenceKey holds the last value that a sequence gave, or the one before its first, as kv.Increment counts.
