@@ -44,6 +44,10 @@ func (ev *evaluation) pushTxn(q *kv.PushTxnRequest) (kv.Response, error) {
 		pushee.Epoch = max(pushee.Epoch, met.Epoch)
 		pushee.Priority = max(pushee.Priority, met.Priority)
 	}
+	if s, ok := ev.ec.Requests().(*concurrency.Sequencer); ok && s.Overtakes(q) {
+		forced := *q
+		forced.Force, q = true, &forced
+	}
 	switch concurrency.JudgePush(q, pushee, ev.now, ev.ec.TxnExpiration()) {
 	case concurrency.PushWaits:
 		if ev.alone() && ev.in.Batch.WaitPolicy == kv.WaitBlock {

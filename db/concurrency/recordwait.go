@@ -31,8 +31,8 @@ func (s *Sequencer) awaitRecord(t env.Task, tk *Ticket) (*kv.BatchResponse, *kv.
 	return &kv.BatchResponse{Responses: []kv.Response{&kv.PushTxnResponse{Pushee: *pushee}}}, nil
 }
 
-// awaitPush waits until the push has come to something. It returns the pushee if it
-// has yielded, and nil if the push is to be evaluated.
+// awaitPush waits until a push can succeed. It returns the pushee if that has yielded, and nil if the
+// push must be evaluated again.
 func (s *Sequencer) awaitPush(t env.Task, p *PushWait) (*kv.Txn, *kv.Error) {
 	p.task = t
 	defer func() {
@@ -65,8 +65,10 @@ func (s *Sequencer) awaitPush(t env.Task, p *PushWait) (*kv.Txn, *kv.Error) {
 			s.cfg.Env.Probe(probePusheeExpired)
 			continue
 		}
-		// Not for less than this: the hybrid clock stands still while the wall clock is behind
-		// it, and the time left with it.
+		if left = min(left, s.untilOvertaking(p.req)); left == 0 {
+			return nil, nil
+		}
+		// The hybrid clock stands still while the wall clock is behind it, so a shorter wait could spin.
 		if err := t.Park("pushee", max(left, time.Millisecond)); err != nil && err != env.ErrTimeout {
 			return nil, kv.Errorf(kv.Timeout, "waiting for transaction %s: %s", kv.FormatTxnID(p.req.Pushee.ID), err)
 		}

@@ -39,6 +39,8 @@ type Config struct {
 	Clock        *hlc.Clock
 	Tunables     *Tunables
 	Transactions Transactions
+	// Lags reports whether a node is far slower than the others. It may be nil.
+	Lags func(kv.NodeID) bool
 
 	deadlocks recentDeadlocks
 }

@@ -1,6 +1,7 @@
 package kv
 
 import (
+	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,18 @@ import (
 
 // TxnID is the identity of a transaction; the zero one is none.
 type TxnID = keys.TxnID
+
+// NewTxnID returns a unique ID, since no gateway's clock gives a reading twice, even across restarts.
+func NewTxnID(random uint32, gateway NodeID, now hlc.Timestamp) (id TxnID) {
+	binary.BigEndian.PutUint32(id[:], random)
+	binary.BigEndian.PutUint16(id[4:], uint16(gateway))
+	binary.BigEndian.PutUint16(id[6:], uint16(now.Logical))
+	binary.BigEndian.PutUint64(id[8:], uint64(now.Wall))
+	return id
+}
+
+// GatewayOf returns the node that has begun a transaction, or 0 for the zero ID.
+func GatewayOf(id TxnID) NodeID { return NodeID(binary.BigEndian.Uint16(id[4:])) }
 
 // TxnMeta is what an intent, or a lock, tells of the transaction that it belongs to.
 type TxnMeta struct {

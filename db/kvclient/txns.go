@@ -1,7 +1,6 @@
 package kvclient
 
 import (
-	"encoding/binary"
 	"math/rand/v2"
 
 	"simulacrum/db/hlc"
@@ -60,17 +59,7 @@ func (s *Txns) begin(name string, priority int32, commitWait bool) *kv.Txn {
 	if priority == 0 {
 		priority = 1 + s.rand.Int32N(kv.MaxPriority-1)
 	}
-	txn := kv.NewTxn(s.newID(now), name, priority, now, now.Add(s.clock.MaxOffset()))
+	txn := kv.NewTxn(kv.NewTxnID(s.rand.Uint32(), s.gateway, now), name, priority, now, now.Add(s.clock.MaxOffset()))
 	txn.CommitWait = commitWait
 	return txn
-}
-
-// newID is unique: no clock gives a reading twice, neither before nor after a restart,
-// and nodes differ.
-func (s *Txns) newID(now hlc.Timestamp) (id kv.TxnID) {
-	binary.BigEndian.PutUint32(id[:], s.rand.Uint32())
-	binary.BigEndian.PutUint16(id[4:], uint16(s.gateway))
-	binary.BigEndian.PutUint16(id[6:], uint16(now.Logical))
-	binary.BigEndian.PutUint64(id[8:], uint64(now.Wall))
-	return id
 }

@@ -73,7 +73,7 @@ func TestTxnIDsAreUniqueWithoutRandomness(t *testing.T) {
 	for _, gateway := range []kv.NodeID{1, 2, 257} {
 		for _, now := range []hlc.Timestamp{{Wall: 1}, {Wall: 1, Logical: 1}, {Wall: 1, Logical: 256}, {Wall: 2}, {Wall: 1 + 1<<56}} {
 			txns := Txns{gateway: gateway, rand: rand.New(rand.NewPCG(1, 1))}
-			id, name := txns.newID(now), fmt.Sprintf("n%d at %s", gateway, now)
+			id, name := kv.NewTxnID(txns.rand.Uint32(), txns.gateway, now), fmt.Sprintf("n%d at %s", gateway, now)
 			if other, ok := seen[id]; ok {
 				t.Errorf("%s and %s have the same ID", other, name)
 			}

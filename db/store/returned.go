@@ -9,7 +9,7 @@ func (s *Store) Reconnected(n kv.NodeID) {
 	if s.stopped {
 		return
 	}
-	s.support.Hurry()
+	s.support.Reconnected(n)
 	for _, r := range s.awake {
 		r.Reconnected(n)
 	}

@@ -29,6 +29,7 @@ type health struct {
 	trips       [samples]time.Duration // a ring
 	count       int                    // of all samples
 	pending     time.Duration          // the sample of the present round, or 0
+	broke       bool                   // the connection has been replaced in the present round
 	number      int64                  // of its last heartbeat
 	lastSent    time.Duration          // likewise; 0 once it has been echoed
 	heardAt     time.Duration
@@ -99,15 +100,27 @@ func (t *Tracker) takeSamples(now time.Duration) (heard []*peer) {
 		if t.cfg.Host.Backlogged(p.node) { // another leader would have to send the same data
 			p.bulkUntil = now + 2*t.cfg.Interval
 		}
+		if p.broke { // it has lost requests, even if no heartbeat was among them
+			p.pending = max(p.pending, t.cfg.Interval)
+		}
 		if p.pending > 0 && now >= p.bulkUntil {
 			p.add(p.pending)
 		}
-		p.pending = 0
+		p.pending, p.broke = 0, false
 		if p.count >= sampleRank && p.given.Epoch != 0 || now < p.shunnedUntil {
 			heard = append(heard, p)
 		}
 	}
 	return heard
+}
+
+// Reconnected records that a connection to a node has broken and is back, which counts like a lost
+// heartbeat. It starts the next round soon.
+func (t *Tracker) Reconnected(n kv.NodeID) {
+	for _, p := range t.peers {
+		p.broke = p.broke || p.node == n
+	}
+	t.Hurry()
 }
 
 // ownDelay returns the Delay and the Peak of this store. If two peers are in its region, only those count,
@@ -148,12 +161,12 @@ func (t *Tracker) judgeHealth(now time.Duration) (own, peak time.Duration) {
 		return own, peak
 	}
 	// The second lowest is the usual one. A single quick store has no quick peer to share a range with.
-	limit := slowLimit(peaks[1])
-	if own > limit {
+	t.slowAbove = slowLimit(peaks[1])
+	if own > t.slowAbove {
 		t.markSlow(t.cfg.Store, &t.slowUntil, now)
 	}
 	for _, p := range heard {
-		if p.delay > limit && t.markSlow(p.id, &p.slowUntil, now) {
+		if p.delay > t.slowAbove && t.markSlow(p.id, &p.slowUntil, now) {
 			// It is supported again afterwards, since some range may have no other possible leader.
 			t.cfg.Env.Probe(rules.SupportWithdrawn)
 			p.shunnedUntil = now + time.Duration(p.given.Until.Wall-t.cfg.Clock.Present().Wall) + t.cfg.Interval
@@ -178,6 +191,14 @@ func (t *Tracker) Slow(id kv.StoreID) bool {
 		return now < t.peers[i].slowUntil
 	}
 	return id == t.cfg.Store && now < t.slowUntil
+}
+
+// Lags reports whether another node is slow, and its last heartbeats still show that.
+func (t *Tracker) Lags(n kv.NodeID) bool {
+	now := t.cfg.Env.Mono()
+	return slices.ContainsFunc(t.peers, func(p *peer) bool {
+		return p.node == n && now < p.slowUntil && t.excess(p, p.trip()) > t.slowAbove
+	})
 }
 
 // NoteFailedHandover records that a store did not take over a range when this one called on it. It may

@@ -63,6 +63,7 @@ type Tracker struct {
 	stopped, stalled        bool
 	batch                   storage.Batch
 	slowUntil               time.Duration // of the own store, by Mono
+	slowAbove               time.Duration // the longest delay that the last round has not found slow
 }
 
 // peer is another store. Its times are by Mono.
