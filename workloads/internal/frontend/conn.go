@@ -75,7 +75,7 @@ func (c *conn) send(text string, data []byte) {
 	t := c.t
 	switch {
 	case t.over():
-	case !t.pause():
+	case !t.pause(text):
 		t.fault = errRunEnded
 	case !c.open:
 		t.check(false, "the server has closed the connection")

@@ -21,7 +21,7 @@ func Exercises() (names []string) {
 type Trial struct{ trial }
 
 func NewTrial(seed uint64) *Trial {
-	shared := &environment{grammar: NewGrammar(), pause: func() bool { return true }}
+	shared := &environment{grammar: NewGrammar(), pause: func(string) bool { return true }}
 	return &Trial{trial{Rand: rand.New(rand.NewPCG(seed, 0)), environment: shared, database: "d1"}}
 }
 

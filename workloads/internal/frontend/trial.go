@@ -45,8 +45,8 @@ type environment struct {
 	grammar *Grammar
 	catalog *smith.Catalog
 	regions []string
-	// pause is called before each request. The trial ends if it returns false.
-	pause func() bool
+	// pause is called with the text of each request before it is sent. The trial ends if it returns false.
+	pause func(text string) bool
 	// settingsInDoubt is set once a change of a cluster setting may still commit at any time.
 	settingsInDoubt bool
 }

@@ -2,6 +2,8 @@ package frontend
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"simulacrum/checker"
@@ -67,7 +69,7 @@ func (w *workload) runTrial(t env.Task, c *driver.Client, e exercise) {
 	x := &trial{Rand: c.Rand, environment: &w.shared, stem: fmt.Sprint("d", w.NextValue())}
 	op, requests, reported := c.BeginOpaque(historyKey), 0, 0
 	w.trials = append(w.trials, x)
-	w.shared.pause = func() bool {
+	w.shared.pause = func(text string) bool {
 		if x.checked > reported {
 			reported = x.checked
 			c.ReportProgress()
@@ -75,6 +77,9 @@ func (w *workload) runTrial(t env.Task, c *driver.Client, e exercise) {
 		if requests++; endsOperation(requests, time.Duration(c.Now()-op.Call)) {
 			c.EndOpaque(op, history.OK, "", history.Timestamp{})
 			op = c.BeginOpaque(historyKey)
+		}
+		if changesSchema(text) {
+			op.Kind = history.SchemaChange
 		}
 		return !c.Done() && t.Sleep(c.Pause(w.Think)) == nil
 	}
@@ -88,6 +93,13 @@ func (w *workload) runTrial(t env.Task, c *driver.Client, e exercise) {
 	} else {
 		c.EndOpaque(op, history.OK, "", history.Timestamp{})
 	}
+}
+
+// changesSchema reports whether a request starts with a statement that waits for all nodes. A series of those
+// is far slower than one of queries, so the checks of liveness must not expect one rate of both.
+func changesSchema(text string) bool {
+	verb, _, _ := strings.Cut(strings.TrimSpace(text), " ")
+	return slices.Contains([]string{"CREATE", "ALTER", "DROP", "TRUNCATE", "GRANT", "REVOKE", "COMMENT", "REINDEX"}, strings.ToUpper(verb))
 }
 
 // endsOperation reports whether an operation of that age ends before the nth request of a trial.

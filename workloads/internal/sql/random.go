@@ -143,7 +143,7 @@ func (w *random) noteInterruption(c *driver.Client, s *generatedSchema, x querie
 	}})
 }
 
-// tablesKey stands for all generated tables in the history.
+// tablesKey stands for all tables in the history.
 func tablesKey() string { return driver.SlotPrefix(0) + "generated" }
 
 func (w *random) tableWrite() history.Action {

@@ -164,6 +164,7 @@ func (w *spread) Once(t env.Task, c *driver.Client) driver.Outcome {
 					return err
 				}
 			}
+			x.Op.Actions = append(x.Op.Actions, w.tableWrite()) // so that the check of vacuity sees its conflicts
 		}
 		x.Count([]string{kindMovedAmount, kindKnown, kindKnownOwn}[what])
 		if what == 0 {
