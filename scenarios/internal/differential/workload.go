@@ -165,7 +165,7 @@ func (c *client) sendClaiming(s session, statement *corpus.Statement, known func
 		err = errorOf(step.Got)
 		claim := known()
 		claim.From, claim.NoWait = cmp.Or(claim.From, op.Call), statement.Mentions("nowait")
-		if statement.Mentions("system") { // docs/sql.md limits this wait of AS OF SYSTEM TIME
+		if statement.Mentions("statistics") && statement.Mentions("system") { // docs/sql.md limits this wait of AS OF SYSTEM TIME
 			claim.LockTimeout = time.Second
 		}
 		c.TolerateClaim(op, err, claim)
