@@ -127,6 +127,7 @@ func (v *Conversation) violate(format string, args ...any) {
 // succeeded as the contract allows.
 func (v *Conversation) settle(call string, allowed bool, err error) bool {
 	if err == nil {
+		v.noteAnswer()
 		if v.calls = append(v.calls, call); !allowed {
 			v.violate("%s succeeded although the transaction's last outcome was %q", call, v.Last)
 		} else if v.Open() {
@@ -137,6 +138,9 @@ func (v *Conversation) settle(call string, allowed bool, err error) bool {
 	kind := v.h.Classify(err)
 	v.calls = append(v.calls, fmt.Sprintf("%s: %s", call, kind))
 	v.x.internal(v.x.Op, err)
+	if !allowed || kind == ErrorCondition { // the contract requires this error
+		v.noteAnswer()
+	}
 	retry := kind == ErrorRetry || kind == ErrorAborted
 	switch {
 	case retry && (v.phase == phaseUnknown || v.phase == phaseCommitted):
@@ -151,6 +155,15 @@ func (v *Conversation) settle(call string, allowed bool, err error) bool {
 		v.Last = string(kind)
 	}
 	return false
+}
+
+// noteAnswer records that the client's wait for a call has ended. The actions cannot show that, since
+// most calls have none, and a rollback to a savepoint removes them.
+func (v *Conversation) noteAnswer() {
+	if !v.Ended() {
+		now := v.x.Client.Now()
+		v.x.Op.Breaks = append(v.x.Op.Breaks, history.Break{From: now, To: now})
+	}
 }
 
 // Send sends a batch, with a commit if commit is set. The Action of a DeleteRange is a scan of the

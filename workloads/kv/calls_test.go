@@ -70,3 +70,20 @@ func TestDeletionCommitsOnlyWithAValue(t *testing.T) {
 		}
 	}
 }
+
+// The checks of liveness would otherwise take a long conversation for one wait.
+func TestEachAnsweredCallEndsAWait(t *testing.T) {
+	w := &calls{ledger: newRegisterTxns(driver.NewBase("calls", driver.Params{Keys: 6, Counters: 1, Txn: driver.Defaults().Txn}))}
+	now := int64(0)
+	c := &driver.Client{KV: lockedEndpoint{handle: &lockedHandle{}}, Recorder: history.NewRecorder(), Now: func() int64 { return now }}
+	out := w.Converse(nil, c, func(v *driver.Conversation) bool {
+		now = 1
+		v.Send(nil, false, driver.DeleteStep(w.keys[0]))
+		now = 2
+		v.Send(nil, false, driver.GetStep(w.keys[0])) // it meets a lock
+		return false
+	})
+	if want := []history.Break{{From: 1, To: 1}}; !slices.Equal(out.Op.Breaks, want) {
+		t.Errorf("got the breaks %v, want %v", out.Op.Breaks, want)
+	}
+}
