@@ -125,7 +125,9 @@ func (m *Model) deadline(o Outage, allowed []Period, delayOf func(*instant, Rout
 					allowed = allowed[1:]
 				}
 				d := min(step, end-t)
-				age += scaled(d, bound)
+				// Requests that wait for each other's locks run one at a time, each with the delays of all its steps.
+				queued := time.Duration(o.Unit.answersDuring(Period{t, t + d})) * requestSteps * delay
+				age = max(age+scaled(d-queued, bound), 0)
 				if len(allowed) > 0 && allowed[0].From <= t {
 					continue
 				}

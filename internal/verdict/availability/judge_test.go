@@ -160,3 +160,23 @@ func TestRefusalByDesignIsNoOutage(t *testing.T) {
 		}
 	}
 }
+
+// The clients take turns at one lock. With a delay of 100 ms, each turn may take 1.6 s.
+func TestQueueForLocksMayMoveAtThePaceOfSlowNodes(t *testing.T) {
+	for turn, isLate := range map[time.Duration]bool{1500 * time.Millisecond: false, 5 * second: true} {
+		m := newModel(slow(100*time.Millisecond, nodes...))
+		m.LostGateway, m.KeyOf, m.Starvation = second, nil, time.Minute
+		r := m.Judge(writesOfA(func(gateway string, at time.Duration) time.Duration {
+			switch {
+			case at < 20*second || at >= 65*second:
+				return 0
+			case at < 21*second:
+				return turn * time.Duration(1+slices.Index(nodes, gateway))
+			}
+			return turn * time.Duration(len(nodes))
+		}))
+		if len(r.Late) > 0 != isLate {
+			t.Errorf("with turns of %v: got the outages %v", turn, r.Late)
+		}
+	}
+}

@@ -35,6 +35,8 @@ type Unit struct {
 	subject string
 	// isShare marks a unit that may have to wait while others are served.
 	isShare bool
+	// answers are the sorted times at which any statement was answered, if the unit's requests wait for each other.
+	answers []time.Duration
 }
 
 // kind holds the statistics of all requests of one kind.
@@ -84,7 +86,7 @@ func (m *Model) units(h *history.History) (all []*Unit) {
 	}
 	byIdentity := map[identity]*Unit{}
 	// rateOf is nil for a unit whose outages end with any success.
-	add := func(subject, name string, r Route, bound time.Duration, rateOf *kind, w checker.Wait) {
+	add := func(subject, name string, r Route, bound time.Duration, rateOf *kind, w checker.Wait) *Unit {
 		u := byIdentity[identity{name, r}]
 		if u == nil {
 			u = &Unit{Route: r, Name: name, subject: subject, Bound: bound, isShare: bound >= starvation && (hasLocks || rateOf == nil)}
@@ -98,7 +100,9 @@ func (m *Model) units(h *history.History) (all []*Unit) {
 			u.Waits[n].To = max(u.Waits[n].To, w.From)
 		}
 		u.Waits = append(u.Waits, w)
+		return u
 	}
+	answers := answerTimes(requests)
 	for _, q := range requests {
 		shared, through, byClient := Route{AnyGateway, q.key}, "", q.name+" of "+q.Client
 		if q.Route.Gateway != AnyGateway {
@@ -121,7 +125,7 @@ func (m *Model) units(h *history.History) (all []*Unit) {
 				add(ofAll, "requests"+through, Route{Gateway: q.Route.Gateway}, ofGateway, byPooling[q.Route.Gateway == AnyGateway], *w)
 			}
 			if hasLocks && q.Kind != history.SchemaChange { // which also waits for leases on descriptors, at each step
-				add(ofAll, "requests", shared, m.Bound()+2*whole.long, &whole, *w) // each may wait for another, and then repeat its work
+				add(ofAll, "requests", shared, m.Bound()+2*whole.long, &whole, *w).answers = answers // each may wait for another, and then repeat its work
 			}
 		}
 		checker.WaitsForKeys(q.Op, q.waits, func(key string, w checker.Wait) {
@@ -129,6 +133,26 @@ func (m *Model) units(h *history.History) (all []*Unit) {
 		})
 	}
 	return all
+}
+
+// answerTimes returns when the statements of requests were answered, in order.
+func answerTimes(requests []*request) (times []time.Duration) {
+	for _, q := range requests {
+		for _, w := range q.waits {
+			if w.Ending != checker.Unanswered {
+				times = append(times, time.Duration(w.To))
+			}
+		}
+	}
+	slices.Sort(times)
+	return times
+}
+
+// answersDuring returns how many of the unit's answers are in a period.
+func (u *Unit) answersDuring(p Period) int {
+	first, _ := slices.BinarySearch(u.answers, p.From)
+	end, _ := slices.BinarySearch(u.answers, p.To)
+	return end - first
 }
 
 // kindName returns the kind of an operation, in the plural. Unnamed transactions are one kind, since one that
