@@ -44,6 +44,9 @@ type Kind struct {
 	// FailFast is for callers that have other peers to try. Their calls fail with ErrSilent, and are
 	// not sent, if a new connection is late or the last one has timed out.
 	FailFast bool
+	// Watched is for servers that keep state between requests. They close a connection whose pings have
+	// stopped. The caller must have no clock, since a node stops pinging an idle connection.
+	Watched bool
 	// Classify, if not nil, returns the probes by which faults can intercept a request and its answer:
 	// see env.Intercepts. An empty one cannot be intercepted.
 	Classify func(request env.Message) (requestKind, answerKind env.Probe)

@@ -85,7 +85,7 @@ type Node struct {
 
 	streams    map[uint8]StreamHandler // by kind
 	lastStream uint64                  // the ID of the last that was opened here
-	accepted   map[env.Conn]*accepted  // connections of others that have streams
+	accepted   map[env.Conn]*accepted  // connections of others that are watched
 
 	peers   map[string]*peer
 	ordered []*peer // by name

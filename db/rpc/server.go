@@ -7,17 +7,18 @@ import (
 )
 
 // server is a Node as the handler of connections that peers made. It keeps state only for
-// their streams, and one window for each peer.
+// those that it watches, and one window for each peer.
 type server Node
 
 // Decode implements env.Handler.
 func (s *server) Decode(b []byte) (env.Message, error) { return (*Node)(s).decode(b) }
 
-// Closed implements env.Handler. Requests that came on the connection go on: their
-// effect may be wanted, and their deadline bounds them.
+// Closed implements env.Handler. The requests of the connection continue, since their effect may be
+// wanted and their deadlines bound them.
 func (s *server) Closed(c env.Conn, err error) {
 	if a := s.accepted[c]; a != nil {
 		breakAll(a.streams, c.Peer(), err)
+		a.stop()
 	}
 	if w := (*Node)(s).windowOf(c); w != nil {
 		s.peers[c.Peer()].replies = nil
@@ -28,7 +29,7 @@ func (s *server) Closed(c env.Conn, err error) {
 
 // OnClosed makes the node call f when a connection that a peer has dialed ends, and again for each
 // answer that is too late for it. A busy node may start a request's handler only after the first call.
-// Half-open connections are not detected.
+// A half-open connection ends only if it has streams, or has carried a request of a Watched kind.
 func (n *Node) OnClosed(f func(peer string)) { n.onClosed = f }
 
 func (n *Node) reportClosed(c env.Conn) {
@@ -90,6 +91,9 @@ func (s *server) Receive(c env.Conn, m env.Message) {
 		}
 		n.transmit(c, &frame{typ: framePong, id: f.id, wall: n.e.Wall()})
 	case frameRequest:
+		if k := n.kinds[f.kind]; k != nil && k.Watched {
+			n.accept(c).lasting = true
+		}
 		n.receiveRequest(c, f)
 	case frameOneway:
 		if h := n.oneways[f.kind]; h != nil {

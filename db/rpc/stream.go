@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"sort"
-	"time"
 
 	"simulacrum/sim/env"
 )
@@ -247,52 +246,6 @@ func without(list []*Stream, s *Stream) []*Stream {
 func breakAll(list []*Stream, peer string, err error) {
 	for _, s := range append([]*Stream(nil), list...) {
 		s.over(&Error{Peer: peer, Sent: true, Cause: err})
-	}
-}
-
-// accepted is what a server keeps of a connection while streams are open on it.
-type accepted struct {
-	n       *Node
-	conn    env.Conn
-	streams []*Stream
-	heardAt time.Duration
-	timer   env.Timer
-}
-
-// silence is how long a peer may say nothing, which pings its connections while it has streams there.
-func (n *Node) silence() time.Duration { return 2*n.pingInterval + n.pingTimeout }
-
-// accept begins to watch a connection.
-func (n *Node) accept(c env.Conn) *accepted {
-	a := n.accepted[c]
-	if a == nil {
-		if n.accepted == nil {
-			n.accepted = make(map[env.Conn]*accepted)
-		}
-		a = &accepted{n: n, conn: c, heardAt: n.e.Mono()}
-		n.accepted[c] = a
-		a.watch(n.silence())
-	}
-	return a
-}
-
-func (a *accepted) watch(d time.Duration) {
-	a.timer = a.n.e.After(d, "rpc stream: silence", func() {
-		left := a.heardAt + a.n.silence() - a.n.e.Mono()
-		if left > 0 {
-			a.watch(left)
-			return
-		}
-		a.n.e.Probe(ProbeStreamSilent)
-		a.conn.Close()
-		breakAll(a.streams, a.conn.Peer(), ErrPingTimeout)
-	})
-}
-
-func (a *accepted) remove(s *Stream) {
-	if a.streams = without(a.streams, s); len(a.streams) == 0 {
-		a.n.e.Stop(a.timer)
-		delete(a.n.accepted, a.conn)
 	}
 }
 

@@ -81,3 +81,17 @@ func TestRollbackOutlastsPartition(t *testing.T) {
 		t.Error("the session is still open")
 	}
 }
+
+// The gateway sends nothing to an idle client, so only the missing pings show that it is cut off.
+func TestSessionOfSilentClientEnds(t *testing.T) {
+	w := newRaw(t, map[string]int64{"session.grace": int64(2 * time.Second), "session.idle": int64(time.Minute)})
+	w.send(put(1))
+	g := w.procs["n1"].gateway
+	if w.run(20 * time.Second); g.Open() != 1 {
+		t.Fatal("the session of a client that only waits has ended")
+	}
+	w.net.Cut([]string{"c1"}, []string{"n1"}, network.Drop)
+	if w.run(8 * time.Second); g.Open() != 0 {
+		t.Error("the session keeps its locks")
+	}
+}

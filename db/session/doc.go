@@ -40,8 +40,8 @@
 // nevertheless: a step is executed at most once, and only after all steps before it; an
 // error that is not Ambiguous means that the transaction has not committed, and will not
 // unless the client continues it. A session is rolled back if it gets no step for
-// session.idle, or for session.grace after a connection of its client broke, or if its client
-// has come back as another incarnation. A gateway keeps
+// session.idle, or for session.grace after a connection of its client broke or fell silent, or
+// if its client has come back as another incarnation. A gateway keeps
 // no more than session.max sessions, and forgets an ended one after session.remember. A
 // node that stops begins none, gives those that are open session.drain to end, and rolls
 // back the rest.

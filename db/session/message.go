@@ -12,7 +12,7 @@ import (
 )
 
 // Kind is the kind of call that carries the steps of sessions.
-var Kind = &rpc.Kind{ID: 12, Name: "session", Class: rpc.Default,
+var Kind = &rpc.Kind{ID: 12, Name: "session", Class: rpc.Default, Watched: true,
 	Request:  func(r *codec.Reader) env.Message { return decodeRequest(r) },
 	Response: func(r *codec.Reader) env.Message { return decodeResponse(r) }}
 
