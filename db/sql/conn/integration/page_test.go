@@ -2,6 +2,7 @@ package integration
 
 import (
 	"testing"
+	"time"
 
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/kv"
@@ -90,21 +91,26 @@ func TestPortalReadsPages(t *testing.T) {
 	w.ExpectProbes(rules.CursorSnapshot)
 }
 
-func TestSmallPagesDoNotMultiplyWithRescans(t *testing.T) {
-	elapsed := func(pageRows int64) sim.Time {
-		w := sqltest.With(t, 3, map[string]int64{"sql.page.rows": pageRows})
-		var slowest sim.Time
-		for node := range 2 { // one of them is remote from the leaseholder
-			s := openSession(t, w, node)
-			s.run("SET distsql = off")
-			s.run("CREATE TABLE IF NOT EXISTS t (k INT PRIMARY KEY, n INT); UPSERT INTO t SELECT i, i FROM generate_series(1, 50) AS g (i)")
-			start := w.Sim.Now()
-			s.run("SELECT (SELECT k FROM t WHERE n >= i ORDER BY n LIMIT 1) FROM generate_series(1, 50) AS g (i)")
-			slowest = max(slowest, w.Sim.Now()-start)
+// Knobs may add round trips for the first rows of a statement, but not for each row.
+func TestSmallSizesDoNotMultiplyRoundTrips(t *testing.T) {
+	for knob, query := range map[string]string{
+		"sql.page.rows":  "SELECT (SELECT k FROM t WHERE n >= i ORDER BY n LIMIT 1) FROM generate_series(1, 50) AS g (i)",
+		"sql.batch.rows": "INSERT INTO t SELECT i, i FROM generate_series(1, 500) AS g (i) ON CONFLICT (k) DO NOTHING",
+	} {
+		elapsed := func(size int64) (slowest sim.Time) {
+			w := sqltest.With(t, 3, map[string]int64{knob: size})
+			for node := range 2 { // at least one of them is not the leaseholder
+				s := openSession(t, w, node)
+				s.run("SET distsql = off")
+				s.run("CREATE TABLE IF NOT EXISTS t (k INT PRIMARY KEY, n INT); UPSERT INTO t SELECT i, i FROM generate_series(1, 50) AS g (i)")
+				start := w.Sim.Now()
+				s.run(query)
+				slowest = max(slowest, w.Sim.Now()-start)
+			}
+			return slowest
 		}
-		return slowest
-	}
-	if small, usual := elapsed(1), elapsed(1000); small > 2*usual {
-		t.Errorf("the query takes %v with small pages, and %v without", small, usual)
+		if small, usual := elapsed(1), elapsed(1000); small > 2*usual+sim.Time(20*time.Millisecond) {
+			t.Errorf("%s: the statement takes %v with 1, and %v with 1,000", knob, small, usual)
+		}
 	}
 }
