@@ -184,6 +184,23 @@ func TestNoResignationForAStoreWhoseSupportHasEnded(t *testing.T) {
 	w.run(time.Millisecond)
 }
 
+func TestNoResignationForAReplicaThatLacksEntries(t *testing.T) {
+	w := newFailoverWorld(t)
+	w.run(5 * time.Second)
+	w.node(2).disk.Stall()
+	w.writeWithin(time.Second, 5, "a")
+	r := w.node(1).server.Replica(2)
+	w.node(1).proc.Go("resign", func(env.Task) {
+		if to, _ := r.Desc().Replica(2); r.Resign(to) {
+			t.Error("n1 has stopped serving for a successor that cannot win")
+		}
+		if to, _ := r.Desc().Replica(3); !r.Resign(to) {
+			t.Error("n1 does not resign for a successor that has its log")
+		}
+	})
+	w.run(time.Millisecond)
+}
+
 func TestRightSideOfSplitOutlastsFutureReads(t *testing.T) {
 	w := newFailoverWorld(t)
 	w.run(5 * time.Second)
