@@ -12,6 +12,7 @@ import (
 	"simulacrum/internal/host/soak"
 	"simulacrum/internal/verdict/availability"
 	"simulacrum/sim"
+	"simulacrum/simtest/spec"
 )
 
 func shapedScenario(t *testing.T, shape string) *Scenario {
@@ -51,6 +52,24 @@ func TestExtendedRunIsStoredWhole(t *testing.T) {
 		describe := func(r *Resolved) string { return fmt.Sprint(r.Healed, r.Duration, r.Scenario.Pace, r.Plan) }
 		if drawn.Healed < time.Minute || len(drawn.Scenario.Pace.Lull) != 2 || describe(again) != describe(drawn) {
 			t.Errorf("%s: drew %s\nand read back %s", shape, describe(drawn), describe(again))
+		}
+	}
+}
+
+func TestBoundIncludesPausesOfTransactions(t *testing.T) {
+	for scenario, usesPause := range map[string]bool{"bank": true, "default": false} {
+		s, err := Load(scenario)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.Knobs.Perturb = false
+		r, err := s.Resolve(1, server.Knobs(), server.Probes())
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Knobs = []spec.KnobValue{{Name: "session.pause", Value: spec.Setting{N: int64(5 * time.Second)}}}
+		if got := r.timers(server.Knobs()).Request; got > 10*time.Second != usesPause {
+			t.Errorf("%s: a request may take %v", scenario, got)
 		}
 	}
 }

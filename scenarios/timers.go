@@ -22,7 +22,13 @@ func (r *Resolved) timers(knobs []*env.Knob) availability.Timers {
 	t := availability.Timers{RoundTrip: r.longestRoundTrip(), Starvation: r.Liveness, ClientTimeout: time.Duration(r.Scenario.Workload.Timeout)}
 	// A request may have to connect, look up the range, wake it, elect a leader and acquire a lease.
 	const roundTrips = 16
-	pause := max(knob("kvclient.backoff_min"), knob("kvclient.backoff_max")) * 3 / 2
+	// It may also meet the longest pause before a retry.
+	pause := max(knob("kvclient.backoff_min"), knob("kvclient.backoff_max"), knob("rpc.backoff_min")) * 3 / 2
+	name := r.Scenario.Workload.Name
+	hasLocks := Workloads().Transactional(name) || Workloads().SpeaksSQL(name)
+	if hasLocks {
+		pause = max(pause, knob("txn.pause"), 2*knob("session.pause")) // a client repeats a step twice
+	}
 	t.Request = roundTrips*t.RoundTrip + pause + knob("raft.tick") + r.MaxOffset + knob("closed.lead")
 	// Support ends, or a gateway gives up on a silent node, and a new promise takes one round.
 	round, _ := store.SupportTimes(knob("lease.duration"), 0, 0)
@@ -31,13 +37,13 @@ func (r *Resolved) timers(knobs []*env.Knob) availability.Timers {
 	t.Election = 2 * r.Election // Raft draws each time-out from one to two times the configured one
 	t.Redial = max(knob("rpc.backoff_max")*3/2, retransmission)
 	t.Restart = max(knob("clock.bound")+2*r.MaxOffset+knob("closed.lead"), r.Lease) + t.Election + knob("rpc.backoff_max")*3/2
-	if name := r.Scenario.Workload.Name; Workloads().Transactional(name) || Workloads().SpeaksSQL(name) {
+	if hasLocks {
 		// The transactions that have queued behind the lost one all get locks at once, and may deadlock.
 		t.LostGateway = knob("txn.expiration") + knob("txn.heartbeat") + knob("lock.push.deadlock")
 		// A server does not ping. It waits for one more of the client's pings than a gateway does.
 		t.LostClient = knob("rpc.ping_interval") + detection + knob("session.grace")
 	}
-	if name := r.Scenario.Workload.Name; Workloads().SpeaksSQL(name) { // its table locks last as long as its liveness record
+	if Workloads().SpeaksSQL(name) { // its table locks last as long as its liveness record
 		record := knob("liveness.expiry")
 		if Workloads().ChangesSchema(name) {
 			record += schemaChangeDelay
