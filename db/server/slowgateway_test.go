@@ -67,13 +67,15 @@ func TestTransactionOfSlowGatewayYields(t *testing.T) {
 
 // Most heartbeats pass between two resets, but each reset fails the requests that are under way.
 func TestNodeWhoseConnectionsKeepBreakingShedsLeases(t *testing.T) {
-	w := newFailoverWorld(t)
-	w.run(5 * time.Second)
-	for range 20 {
-		w.net.Reset([]string{"n1"}, []string{"n2", "n3"})
-		w.run(200 * time.Millisecond)
-	}
-	if w.node(1).server.Replica(2).HoldsLease() {
-		t.Error("n1 still has its lease")
+	for pause, sheds := range map[time.Duration]bool{200 * time.Millisecond: true, time.Second: false} {
+		w := newFailoverWorld(t)
+		w.run(5 * time.Second)
+		for range 20 {
+			w.net.Reset([]string{"n1"}, []string{"n2", "n3"})
+			w.run(pause)
+		}
+		if got := !w.node(1).server.Replica(2).HoldsLease(); got != sheds {
+			t.Errorf("with a reset every %v: n1 has given up its lease: %t", pause, got)
+		}
 	}
 }

@@ -26,16 +26,17 @@ const (
 
 // health is what the heartbeats of one peer have shown. Its times are by Mono.
 type health struct {
-	trips       [samples]time.Duration // a ring
-	count       int                    // of all samples
-	pending     time.Duration          // the sample of the present round, or 0
-	broke       bool                   // the connection has been replaced in the present round
-	number      int64                  // of its last heartbeat
-	lastSent    time.Duration          // likewise; 0 once it has been echoed
-	heardAt     time.Duration
-	echoedAt    time.Duration // when its last echo arrived
-	resumedAt   time.Duration // when its echoes last came back after a silence
-	delay, peak time.Duration // as it has reported them
+	trips         [samples]time.Duration // a ring
+	count         int                    // of all samples
+	pending       time.Duration          // the sample of the present round, or 0
+	broke         bool                   // a short-lived connection has been replaced in the present round
+	number        int64                  // of its last heartbeat
+	lastSent      time.Duration          // likewise; 0 once it has been echoed
+	heardAt       time.Duration
+	reconnectedAt time.Duration
+	echoedAt      time.Duration // when its last echo arrived
+	resumedAt     time.Duration // when its echoes last came back after a silence
+	delay, peak   time.Duration // as it has reported them
 
 	bulkUntil, slowUntil, shunnedUntil, avoidedUntil time.Duration
 }
@@ -114,11 +115,14 @@ func (t *Tracker) takeSamples(now time.Duration) (heard []*peer) {
 	return heard
 }
 
-// Reconnected records that a connection to a node has broken and is back, which counts like a lost
-// heartbeat. It starts the next round soon.
+// Reconnected records that a connection to a node has broken and is back, and starts the next round soon.
+// If it has not even lasted for a round, that counts like a lost heartbeat.
 func (t *Tracker) Reconnected(n kv.NodeID) {
+	now := t.cfg.Env.Mono()
 	for _, p := range t.peers {
-		p.broke = p.broke || p.node == n
+		if p.node == n {
+			p.broke, p.reconnectedAt = p.broke || now < p.reconnectedAt+t.cfg.Interval, now
+		}
 	}
 	t.Hurry()
 }
