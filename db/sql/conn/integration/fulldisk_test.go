@@ -154,6 +154,26 @@ func TestFullDiskBesideStalledDisk(t *testing.T) {
 	}
 }
 
+// The full follower pauses before n4 replaces n2, so by its own descriptor n1 and n2 are still a quorum.
+func TestPausedFollowerResumesAfterChangeOfReplicas(t *testing.T) {
+	f := newDiskFillerWith(t, map[string]int64{"allocator.interval": 0}, largeDisk, largeDisk, smallDisk, largeDisk)
+	f.run("ALTER TABLE t EXPERIMENTAL_RELOCATE VALUES (ARRAY[1, 2, 3], 0)")
+	isBehind := func() bool {
+		held := func(node int) int64 { return f.w.Cluster.Nodes()[node].Server().Store().Capacity().LogicalBytes }
+		f.w.Sleep(3 * time.Second) // a compaction may end the pause
+		return held(2) < held(0)-smallDisk/rowsPerSmallDisk
+	}
+	for !isBehind() {
+		if got := f.insert(2); got != "" {
+			t.Fatal(got)
+		}
+	}
+	f.run("ALTER TABLE t EXPERIMENTAL_RELOCATE VALUES (ARRAY[1, 4, 3], 0)")
+	f.w.Cluster.Crash("n4")
+	f.w.Sleep(10 * time.Second)
+	f.start("DELETE FROM t WHERE k = 1")("DELETE 1")
+}
+
 // A follower refuses a snapshot that would take a part of its reserve, but only while the other
 // voters are a quorum.
 func TestSnapshotUsesReserveForQuorum(t *testing.T) {
