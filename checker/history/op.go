@@ -258,7 +258,7 @@ func (o *Op) AllBreaks(yield func(Break) bool) {
 // LongOperation is the latency, in nanoseconds, from which a history file has an operation's breaks.
 const LongOperation = 1e9
 
-// SchemaChange is the Kind of a statement that returns when its background job has ended.
+// SchemaChange is the Kind of an operation that may wait for all nodes, or for a background job.
 const SchemaChange = "schema change"
 
 // Purpose is the reason why an operation was sent. Objectives and metrics cover only ForWorkload.

@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"regexp"
 	"time"
 
 	"simulacrum/checker"
@@ -29,6 +30,17 @@ func (c *Client) FinishOpaque(op *history.Op, err error) {
 		c.EndOpaque(op, history.Info, err.Error(), history.Timestamp{})
 	} else {
 		c.EndOpaque(op, history.OK, "", history.Timestamp{})
+	}
+}
+
+var schemaChangeStart = regexp.MustCompile(`(?i)(^|;)\s*(CREATE|ALTER|DROP|TRUNCATE|GRANT|REVOKE|COMMENT|REINDEX)\b`)
+
+// MarkSchemaChange gives an operation the kind history.SchemaChange if a text that it sends has such a
+// statement. Those run one at a time and wait for all nodes, so the checks of liveness must not expect the
+// rate of queries from them.
+func MarkSchemaChange(op *history.Op, sql string) {
+	if schemaChangeStart.MatchString(sql) {
+		op.Kind = history.SchemaChange
 	}
 }
 

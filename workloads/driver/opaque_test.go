@@ -43,3 +43,14 @@ func TestOnlySuccessfulOpaqueOperationsAreServed(t *testing.T) {
 		}
 	}
 }
+
+func TestMarkSchemaChange(t *testing.T) {
+	for text, want := range map[string]bool{
+		"CREATE DATABASE d;": true, "BEGIN;\n grant ALL ON t TO u": true, "SELECT 'DROP'": false, "SELECT 1; dropped": false,
+	} {
+		var op history.Op
+		if MarkSchemaChange(&op, text); op.Kind == history.SchemaChange != want {
+			t.Errorf("%q: got the kind %q", text, op.Kind)
+		}
+	}
+}

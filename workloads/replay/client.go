@@ -154,6 +154,7 @@ func (a *attempt) exec(sql string) []serial.Result {
 	if strings.HasPrefix(sql, "CANCEL JOB") {
 		a.client.Excuses.NoteCancel()
 	}
+	driver.MarkSchemaChange(a.op, sql)
 	results := a.client.conn.Exec(a.client.task, sql)
 	last := &results[len(results)-1]
 	if causedByFault(last) {

@@ -159,6 +159,7 @@ func (c *client) send(s session, statement *corpus.Statement) Step {
 func (c *client) sendClaiming(s session, statement *corpus.Statement, known func() excuse.Claim) Step {
 	op := c.BeginOpaque(name)
 	op.Text = statement.SQL
+	driver.MarkSchemaChange(op, statement.SQL)
 	step := Step{Statement: statement, Got: s.exec(statement), Op: op.ID}
 	var err error
 	if interrupted(step.Got) {

@@ -2,8 +2,6 @@ package frontend
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"simulacrum/checker"
@@ -78,9 +76,7 @@ func (w *workload) runTrial(t env.Task, c *driver.Client, e exercise) {
 			c.EndOpaque(op, history.OK, "", history.Timestamp{})
 			op = c.BeginOpaque(historyKey)
 		}
-		if changesSchema(text) {
-			op.Kind = history.SchemaChange
-		}
+		driver.MarkSchemaChange(op, text)
 		return !c.Done() && t.Sleep(c.Pause(w.Think)) == nil
 	}
 	began := c.Now() // a trial keeps its connections across operations
@@ -93,13 +89,6 @@ func (w *workload) runTrial(t env.Task, c *driver.Client, e exercise) {
 	} else {
 		c.EndOpaque(op, history.OK, "", history.Timestamp{})
 	}
-}
-
-// changesSchema reports whether a request starts with a statement that waits for all nodes. A series of those
-// is far slower than one of queries, so the checks of liveness must not expect one rate of both.
-func changesSchema(text string) bool {
-	verb, _, _ := strings.Cut(strings.TrimSpace(text), " ")
-	return slices.Contains([]string{"CREATE", "ALTER", "DROP", "TRUNCATE", "GRANT", "REVOKE", "COMMENT", "REINDEX"}, strings.ToUpper(verb))
 }
 
 // endsOperation reports whether an operation of that age ends before the nth request of a trial.

@@ -12,11 +12,3 @@ func TestFirstOperationLastsBeyondLogin(t *testing.T) {
 		}
 	}
 }
-
-func TestChangesSchema(t *testing.T) {
-	for text, want := range map[string]bool{"CREATE DATABASE d;": true, "\n grant ALL ON t TO u;": true, "SELECT 'DROP';": false, "-- startup": false} {
-		if got := changesSchema(text); got != want {
-			t.Errorf("changesSchema(%q) = %t, want %t", text, got, want)
-		}
-	}
-}
