@@ -50,6 +50,21 @@ func TestNewPrimaryKeyDoesNotRestoreDroppedIndex(t *testing.T) {
 	s.expect("SELECT DISTINCT index_name FROM [SHOW INDEXES FROM t]", "index_name\n  primary\nSELECT 1\n")
 }
 
+func TestCopyOfIndexKeepsWhatWasDeclaredMeanwhile(t *testing.T) {
+	for _, change := range []string{"ALTER TABLE t ALTER PRIMARY KEY USING COLUMNS (o)", "ALTER TABLE t ALTER COLUMN w TYPE INT4"} {
+		w := sqltest.With(t, 1, leases)
+		s := openSession(t, w, 0)
+		s.run("CREATE TABLE t (k INT PRIMARY KEY, o INT NOT NULL, v INT, w INT8); CREATE UNIQUE INDEX i ON t (v) STORING (w)")
+		s.run("INSERT INTO t VALUES (1, 2, 3, 4)")
+		resume := startPausedJob(t, w, change)
+		s.run("ALTER TABLE t ADD CONSTRAINT u UNIQUE USING INDEX i")
+		s.run("COMMENT ON INDEX u IS 'kept'")
+		resume("succeeded")
+		s.expect("SELECT obj_description('u'::regclass) AS comment", "comment\n  kept\n")
+		s.start("ALTER TABLE t ADD CONSTRAINT u UNIQUE USING INDEX u")("error 55000")
+	}
+}
+
 func TestNewPrimaryKeyFailsIfItsColumnBecomesNullable(t *testing.T) {
 	w := sqltest.With(t, 1, leases)
 	s := openSession(t, w, 0)

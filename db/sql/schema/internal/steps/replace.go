@@ -43,7 +43,11 @@ func replace(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 		if to < 0 || t.Indexes[to].State != catalog.Public {
 			return tabledesc.ConcurrentChange(t)
 		}
-		in.Name = t.Indexes[to].Name
+		if to != 0 || t.Indexes[at].Copy {
+			inheritDeclarations(&in, &t.Indexes[to])
+		} else { // it is another primary key
+			in.Name = j.Name
+		}
 		if to == 0 {
 			// The new primary index has no values for a column that was added during the job.
 			if slices.ContainsFunc(t.Columns, func(c catalog.Column) bool {
@@ -54,7 +58,6 @@ func replace(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 			if hasNullableColumn(t, &in) {
 				return tabledesc.ConcurrentChange(t)
 			}
-			in.Name = j.Name
 			in.Suffix = nil
 			in.Storing = nil
 		}
@@ -83,6 +86,14 @@ func replace(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 	}
 	e.Writer.Discard(gone...)
 	return e.SaveTable(t)
+}
+
+// inheritDeclarations gives a copy the attributes of its original that do not affect the entries. Other
+// statements may have changed them since the job began.
+func inheritDeclarations(x, original *catalog.Index) {
+	x.Name, x.Comment, x.Automatic, x.Invalid = original.Name, original.Comment, original.Automatic, original.Invalid
+	x.Constraint, x.ConstraintComment = original.Constraint, original.ConstraintComment
+	x.Link, x.Parent = original.Link, original.Parent
 }
 
 // hasNullableColumn reports whether a public column of a new primary key allows NULL. DROP NOT NULL can
