@@ -35,9 +35,8 @@ func (c *Client) FinishOpaque(op *history.Op, err error) {
 
 var schemaChangeStart = regexp.MustCompile(`(?i)(^|;)\s*(CREATE|ALTER|DROP|TRUNCATE|GRANT|REVOKE|COMMENT|REINDEX)\b`)
 
-// MarkSchemaChange gives an operation the kind history.SchemaChange if a text that it sends has such a
-// statement. Those run one at a time and wait for all nodes, so the checks of liveness must not expect the
-// rate of queries from them.
+// MarkSchemaChange sets an operation's kind to history.SchemaChange if sql has such a statement. Those
+// run one at a time and wait for all nodes, so the checks of liveness must not expect the rate of queries.
 func MarkSchemaChange(op *history.Op, sql string) {
 	if schemaChangeStart.MatchString(sql) {
 		op.Kind = history.SchemaChange

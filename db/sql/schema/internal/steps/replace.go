@@ -88,7 +88,7 @@ func replace(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 	return e.SaveTable(t)
 }
 
-// inheritDeclarations gives a copy the attributes of its original that do not affect the entries. Other
+// inheritDeclarations copies the attributes that do not affect the entries from an original to x. Other
 // statements may have changed them since the job began.
 func inheritDeclarations(x, original *catalog.Index) {
 	x.Name, x.Comment, x.Automatic, x.Invalid = original.Name, original.Comment, original.Automatic, original.Invalid
