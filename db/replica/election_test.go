@@ -3,7 +3,9 @@ package replica
 import (
 	"io"
 	"log"
+	"math/rand/v2"
 	"testing"
+	"time"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -77,5 +79,15 @@ func TestLateMessageKeepsTheLapsedBinding(t *testing.T) {
 	}
 	if r.bind(leader, 5) || r.bound.epoch != 0 {
 		t.Errorf("the binding %+v names an epoch of an earlier term", r.bound)
+	}
+}
+
+// A rival may have withdrawn for the campaign, and both would otherwise wait for an election time-out.
+func TestCampaignThatALateHeartbeatEndsIsRepeated(t *testing.T) {
+	r, _ := campaigning(t, 2)
+	r.election.rand, r.cfg.Tunables.Tick = rand.New(rand.NewPCG(1, 2)), time.Second
+	_ = r.rn.Step(raftpb.Message{Type: raftpb.MsgHeartbeat, From: 2, To: 1, Term: 4})
+	if r.noteRole(); r.role != raft.StateFollower || !r.election.due {
+		t.Errorf("as %v, a campaign is due: %t", r.role, r.election.due)
 	}
 }
