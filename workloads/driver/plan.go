@@ -222,7 +222,7 @@ func (b *Base) RunPlan(t env.Task, c *Client, p Plan, exec func(x *Transaction, 
 				}
 			}
 			if i > 0 && p.Pause > 0 {
-				if err := x.Pause(t, Exponential(c.Rand, p.Pause)); err != nil {
+				if err := x.think(t, Exponential(c.Rand, p.Pause)); err != nil {
 					return err
 				}
 			}

@@ -295,6 +295,17 @@ func (x *Transaction) fix(t env.Task) (err error) {
 	return err
 }
 
+// think pauses between two statements. The bounds of liveness allow for the pauses of one attempt. A retry
+// keeps its locks and pauses again, any number of times, so its pauses count as an absence.
+func (x *Transaction) think(t env.Task, d time.Duration) error {
+	from := x.Client.Now()
+	err := x.Pause(t, d)
+	if x.attempts > 1 && x.Client.Away != nil {
+		x.Client.Away(from, x.Client.Now())
+	}
+	return err
+}
+
 // Pause sleeps in the middle of a transaction, no longer than clients are to work.
 func (x *Transaction) Pause(t env.Task, d time.Duration) error {
 	const slice = 250 * time.Millisecond
