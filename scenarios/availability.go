@@ -52,6 +52,7 @@ func (x *run) availabilityModel(r *Result) *availability.Model {
 		Faults: slices.Concat(nemesis.Disruptions(r.Faults, m), x.provokedExits(nemesis.Happened(r.Faults), x.Lease)),
 		// These two workloads inject faults of their own, and a real machine has delays of its own.
 		OnlyStarvation: name == "adversary" || name == "waits" || x.real != nil,
+		Pauses:         x.pauses,
 		Excused:        append(slices.Clip(x.held), availability.Period{To: started + timers.Failover}),
 	}
 	slices.SortStableFunc(model.Faults, func(a, b nemesis.Disruption) int { return cmp.Compare(a.From, b.From) })

@@ -222,7 +222,11 @@ func (b *Base) RunPlan(t env.Task, c *Client, p Plan, exec func(x *Transaction, 
 				}
 			}
 			if i > 0 && p.Pause > 0 {
-				if err := x.think(t, Exponential(c.Rand, p.Pause)); err != nil {
+				pause := Exponential(c.Rand, p.Pause)
+				if patientRetry { // the longest of many pauses would exceed the gateway's limit again and again
+					pause = min(pause, p.Pause)
+				}
+				if err := x.think(t, pause); err != nil {
 					return err
 				}
 			}

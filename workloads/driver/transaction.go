@@ -296,12 +296,12 @@ func (x *Transaction) fix(t env.Task) (err error) {
 }
 
 // think pauses between two statements. The bounds of liveness allow for the pauses of one attempt. A retry
-// keeps its locks and pauses again, any number of times, so its pauses count as an absence.
+// keeps its locks and pauses again, any number of times, so its pauses are reported.
 func (x *Transaction) think(t env.Task, d time.Duration) error {
 	from := x.Client.Now()
 	err := x.Pause(t, d)
-	if x.attempts > 1 && x.Client.Away != nil {
-		x.Client.Away(from, x.Client.Now())
+	if x.attempts > 1 && x.Client.PausedInRetry != nil {
+		x.Client.PausedInRetry(from, x.Client.Now())
 	}
 	return err
 }

@@ -39,12 +39,12 @@ func TestTransactionRecordsTimesOfReads(t *testing.T) {
 	}
 }
 
-func TestOnlyPausesOfRetriesAreAbsences(t *testing.T) {
+func TestOnlyPausesOfRetriesAreReported(t *testing.T) {
 	for attempts, want := range map[int]bool{1: false, 2: true} {
-		isAway := false
-		c := &Client{Now: func() int64 { return 0 }, Away: func(_, _ int64) { isAway = true }}
-		if err := (&Transaction{Client: c, attempts: attempts}).think(nil, 0); err != nil || isAway != want {
-			t.Errorf("attempt %d: got %v, and an absence: %t", attempts, err, isAway)
+		isReported := false
+		c := &Client{Now: func() int64 { return 0 }, PausedInRetry: func(_, _ int64) { isReported = true }}
+		if err := (&Transaction{Client: c, attempts: attempts}).think(nil, 0); err != nil || isReported != want {
+			t.Errorf("attempt %d: got %v, and a report: %t", attempts, err, isReported)
 		}
 	}
 }

@@ -71,6 +71,8 @@ type Client struct {
 	Progress func()
 	// Away, if not nil, is called with each time in which the client chooses to keep others waiting.
 	Away func(from, to int64)
+	// PausedInRetry, if not nil, records a pause between two statements of a retried transaction.
+	PausedInRetry func(from, to int64)
 
 	// Bursts shape the client's pauses: see Pause.
 	Bursts Bursts

@@ -82,6 +82,9 @@ func (r *Report) judge(o Outage, allowed []Period, h *history.History) {
 // allowed returns the sorted periods in which the scenario or a reaction to a fault may keep a unit waiting.
 func (m *Model) allowed(u *Unit) (merged []Period) {
 	all := slices.Clone(m.Excused)
+	if !u.isShare {
+		all = append(all, m.Pauses...)
+	}
 	for i := range m.Faults {
 		if f := &m.Faults[i]; m.concerns(f, u) {
 			start, end := m.reactions(f)

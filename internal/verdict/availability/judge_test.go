@@ -180,3 +180,24 @@ func TestQueueForLocksMayMoveAtThePaceOfSlowNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestPausesExcuseNoStarvation(t *testing.T) {
+	allWait := func(_ string, at time.Duration) time.Duration { return slowAtN2(10*second, Forever)("n2", at) }
+	for _, c := range []struct {
+		name           string
+		takes          latency
+		pauses, isLate bool
+	}{
+		{"all wait", allWait, false, true},
+		{"all wait for a pause", allWait, true, false},
+		{"one client starves", slowAtN2(50*second, Forever), true, true},
+	} {
+		m := newModel()
+		if m.LostGateway, m.KeyOf = second, nil; c.pauses {
+			m.Pauses = []Period{{To: runEnd}}
+		}
+		if late := m.Judge(writesOfA(c.takes)).Late; len(late) > 0 != c.isLate {
+			t.Errorf("%s: got the outages %v", c.name, late)
+		}
+	}
+}

@@ -83,6 +83,9 @@ type Model struct {
 	KeyOf func(string) string
 	// Excused are the periods in which the scenario itself may keep any request waiting, such as the start-up.
 	Excused []Period
+	// Pauses are periods in which a client held locks between two statements. They may delay all requests
+	// together, but excuse no starvation, since some client pauses at almost any time.
+	Pauses []Period
 	// Healed is when all faults ended, and End when the clients stopped.
 	Healed, End time.Duration
 	// MayRefuse is set if some members may refuse requests by design.
