@@ -5,8 +5,8 @@ import (
 	"simulacrum/sim/env"
 )
 
-// prepare sets up the next attempt after a retryable error. An aborted transaction gets a new ID.
-// Any other keeps its locks, and moves to the next epoch at a timestamp above the conflict.
+// prepare sets up the next attempt after a retryable error. An aborted transaction gets a new ID and a
+// higher priority. Any other keeps its locks, and moves to the next epoch at a timestamp above the conflict.
 func (c *coordinator) prepare(err *kv.Error) {
 	c.sent = false
 	if err.Kind == kv.TransactionAborted || c.txn.Status == kv.Aborted {
@@ -14,7 +14,7 @@ func (c *coordinator) prepare(err *kv.Error) {
 		c.s.metrics.Aborts++
 		c.cleanUp()
 		old := c.txn
-		c.txn = c.s.begin(old.Name, old.Priority, old.CommitWait)
+		c.txn = c.s.begin(old.Name, priorityAfterAbort(old.Priority), old.CommitWait)
 		c.txn.Isolation, c.txn.MixedLevels, c.txn.DeadlockTimeout = old.Isolation, old.MixedLevels, old.DeadlockTimeout
 		c.restarted(true)
 		return
@@ -30,6 +30,16 @@ func (c *coordinator) prepare(err *kv.Error) {
 	}
 	c.txn.Restart(priority, retryAt(err))
 	c.restarted(false)
+}
+
+// priorityAfterAbort returns a priority that is far nearer to the highest of its class. Deadlocks abort the
+// lower priority, so a transaction that has drawn a low one would otherwise lose each of them.
+func priorityAfterAbort(p int32) int32 {
+	const highest = kv.MaxPriority - 1
+	if p == kv.MinPriority || p == kv.MaxPriority {
+		return p
+	}
+	return highest - (highest-p)/4
 }
 
 func (c *coordinator) restarted(newID bool) {
