@@ -14,6 +14,7 @@ func (c *coordinator) prepare(err *kv.Error) {
 		c.s.metrics.Aborts++
 		c.cleanUp()
 		old := c.txn
+		c.locker.earlierEpochs = c.locker.conflicts(old)
 		c.txn = c.s.begin(old.Name, priorityAfterAbort(old.Priority), old.CommitWait)
 		c.txn.Isolation, c.txn.MixedLevels, c.txn.DeadlockTimeout = old.Isolation, old.MixedLevels, old.DeadlockTimeout
 		c.restarted(true)

@@ -197,3 +197,67 @@ func TestAbortRaisesPriorityWithinItsClass(t *testing.T) {
 		return err
 	})
 }
+
+// Each attempt outlasts closed.lag, so only one that locks its read can commit. Every second one is aborted.
+func TestAbortsDoNotEndProtectionFromStarving(t *testing.T) {
+	sqltest.New(t, 1).Do(func(task env.Task, e env.Env, db *kv.DB) error {
+		e.Go("writer", func(task env.Task) {
+			for task.Sleep(100*time.Millisecond) == nil {
+				_, _ = db.Put(task, leafKey("a"), []byte("x")) // it may time out at the lock
+			}
+		})
+		attempts := 0
+		return db.Txn(task, func(tx *kv.TxnHandle) error {
+			if attempts++; attempts > 10 {
+				return errors.New("the transaction starves")
+			}
+			if err := tx.Put(task, leafKey("b"), []byte("x")); err != nil {
+				return err
+			}
+			if attempts%2 == 0 {
+				return db.TxnWith(task, kv.TxnOptions{Priority: kv.MaxPriority}, func(winner *kv.TxnHandle) error {
+					return winner.Put(task, leafKey("b"), []byte("y"))
+				})
+			}
+			if _, err := tx.Get(task, leafKey("a")); err != nil {
+				return err
+			}
+			if err := task.Sleep(4 * time.Second); err != nil {
+				return err
+			}
+			return tx.Put(task, leafKey("c"), []byte("x"))
+		})
+	})
+}
+
+func TestStarvingReadTakesNoLockWithoutAnAnchor(t *testing.T) {
+	w := sqltest.New(t, 1)
+	w.Do(func(task env.Task, _ env.Env, db *kv.DB) error {
+		put := func(key string) error {
+			return db.TxnWith(task, kv.TxnOptions{Priority: kv.MaxPriority}, func(other *kv.TxnHandle) error {
+				return other.Put(task, leafKey(key), []byte("y"))
+			})
+		}
+		attempts := 0
+		err := db.Txn(task, func(tx *kv.TxnHandle) error {
+			attempts++
+			if _, err := tx.Get(task, leafKey("a")); err != nil || attempts == 5 {
+				return err
+			}
+			if err := tx.Put(task, leafKey("b"), []byte("x")); err != nil {
+				return err
+			}
+			if attempts == 4 {
+				return put("b") // aborts it
+			}
+			if err := errors.Join(put("a"), task.Sleep(4*time.Second)); err != nil {
+				return err
+			}
+			return tx.Put(task, leafKey("c"), []byte("x"))
+		})
+		if attempts != 5 {
+			t.Errorf("there were %d attempts", attempts)
+		}
+		return errors.Join(err, put("a"))
+	})
+}
