@@ -12,10 +12,7 @@ import (
 // leaseAfterResignation makes a node resign from r2 in favour of n3, and returns the lease of n3.
 func (w *world) leaseAfterResignation(id kv.NodeID) kv.Lease {
 	r, successor := w.node(id).server.Replica(2), w.node(3).server.Replica(2)
-	w.node(id).proc.Go("resign", func(t env.Task) {
-		for !r.Resign(successor.Self()) && t.Sleep(time.Millisecond) == nil { // until n3 has the last entry
-		}
-	})
+	w.node(id).proc.Go("resign", func(env.Task) { r.Resign(successor.Self()) })
 	w.until(failoverLimit, "n3 does not take over", successor.HoldsLease)
 	return successor.State().Lease
 }

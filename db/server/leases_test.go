@@ -191,10 +191,10 @@ func TestNoResignationForAReplicaThatLacksEntries(t *testing.T) {
 	w.writeWithin(time.Second, 5, "a")
 	r := w.node(1).server.Replica(2)
 	w.node(1).proc.Go("resign", func(env.Task) {
-		if to, _ := r.Desc().Replica(2); r.Resign(to) {
+		if to, _ := r.Desc().Replica(2); r.ResignIfCaughtUp(to) {
 			t.Error("n1 has stopped serving for a successor that cannot win")
 		}
-		if to, _ := r.Desc().Replica(3); !r.Resign(to) {
+		if to, _ := r.Desc().Replica(3); !r.ResignIfCaughtUp(to) {
 			t.Error("n1 does not resign for a successor that has its log")
 		}
 	})

@@ -30,7 +30,7 @@ func (s *Store) GiveLease(t env.Task, r *replica.Replica, eligible func(kv.Repli
 		// A transfer waits for the requests in flight and for a commit, each of which takes several round trips.
 		// After a resignation, the successor may have to wait for the maximum offset.
 		if d, _ := r.Desc().Replica(to); s.support.Slow(s.cfg.StoreID) && s.support.RoundTrip(to) > s.cfg.Clock.MaxOffset()/8 {
-			if r.Resign(d) {
+			if r.ResignIfCaughtUp(d) {
 				return true
 			}
 		} else if _, err := r.TransferLease(t, to); err == nil {
