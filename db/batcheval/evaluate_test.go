@@ -79,8 +79,9 @@ func withFakeKnobs(t *testing.T, knobs map[string]int64, fn func(env.Task, *fake
 			return
 		}
 		fn(task, &fake{env: e, clock: hlc.NewClock(e, 50), engine: eng,
-			desc:  kv.RangeDescriptor{RangeID: 7, StartKey: keys.Min, EndKey: keys.Max},
-			reads: concurrency.NewTimestampCache(concurrency.CacheLimits{}, hlc.Timestamp{})})
+			desc:     kv.RangeDescriptor{RangeID: 7, StartKey: keys.Min, EndKey: keys.Max},
+			reads:    concurrency.NewTimestampCache(concurrency.CacheLimits{}, hlc.Timestamp{}),
+			requests: concurrency.NewSequencer(&concurrency.Config{Tunables: &concurrency.Tunables{}})})
 		if err := eng.Close(task); err != nil {
 			t.Error(err)
 		}

@@ -140,7 +140,7 @@ func TestConcurrency(t *testing.T) {
 		"each sequencer needs them":                                     "Config.Clock Config.Env Config.Transactions Config.Tunables TxnMeta.Key",
 		"the checks of the cache and the wait queue pass them directly": "Tunables.Cache Tunables.SummaryBytes Tunables.Expiration Request.Push Request.Query Txn.LastHeartbeat",
 		"pushes move the locks around one read timestamp instead":       "Request.ReadTS Request.Snapshot Txn.ReadTS Txn.GlobalLimit TxnMeta.WriteTS",
-		"they need pushes and queries that return, as in a cluster":     "Tunables.QueryWait Txn.DeadlockTimeout",
+		"they need pushes and queries that return, as in a cluster":     "Config.Lags Tunables.QueryWait Txn.DeadlockTimeout",
 		"they leave the decision about a lock to evaluation":            "Request.Moot WaitCommitted WaitProvisional WaitSkip",
 		"only pending transactions read and write":                      "Txn.Status Staging Committed Aborted",
 		"the sequencer does not act on them":                            "Txn.CommitWait Txn.InFlight Txn.LockSpans Txn.Name Txn.Observed Txn.ReadTSFixed",
