@@ -33,7 +33,7 @@ func (g *regroup) Next() (_ *types.Batch, err error) {
 	g.out = reuseBatch(g.out, g.cols, g.size)
 	for !g.done && g.out.N < g.size {
 		if g.rest == nil || g.used == g.rest.N {
-			if g.out.N > 0 && g.c.Demand > 0 { // it must not lock rows that nobody reads
+			if g.out.N > 0 && g.c.Demand > 0 { // it must not lock rows that the consumer may not read
 				break
 			}
 			if g.rest, err = g.in.Next(); err != nil {
