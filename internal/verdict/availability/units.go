@@ -63,15 +63,7 @@ type request struct {
 // may wait for others, so only all requests together have that bound, and each part of them must not starve.
 func (m *Model) units(h *history.History) (all []*Unit) {
 	requests, busy := m.requests(h)
-	// Requests that any gateway may serve form other units than the rest, so each part has its own rate.
-	var whole kind
-	byPooling := map[bool]*kind{false: {}, true: {}}
-	for _, q := range requests {
-		if whole.long = max(whole.long, min(q.kind.long, m.Bound())); checker.Answered(q.Op) {
-			whole.successes++
-			byPooling[q.Route.Gateway == AnyGateway].successes++
-		}
-	}
+	whole, byPooling := m.totals(requests)
 	hasLocks, starvation := m.LostGateway > 0, max(m.Bound(), m.Starvation)
 	ofGateway, ofClient := m.Bound(), starvation
 	if hasLocks {
@@ -133,6 +125,19 @@ func (m *Model) units(h *history.History) (all []*Unit) {
 		})
 	}
 	return all
+}
+
+// totals returns the statistics of all requests, and of those that any gateway may or may not serve. The
+// two parts form different units, so each has its own rate.
+func (m *Model) totals(requests []*request) (whole kind, byPooling map[bool]*kind) {
+	byPooling = map[bool]*kind{false: {}, true: {}}
+	for _, q := range requests {
+		if whole.long = max(whole.long, min(q.kind.long, m.Bound())); checker.Answered(q.Op) {
+			whole.successes++
+			byPooling[q.Route.Gateway == AnyGateway].successes++
+		}
+	}
+	return whole, byPooling
 }
 
 // answerTimes returns when the statements of requests were answered, in order.
