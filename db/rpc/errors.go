@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"simulacrum/sim/env"
 )
 
 // Error is why a call has no answer.
@@ -31,6 +33,12 @@ func (e *Error) Unwrap() error { return e.Cause }
 func MaybeSent(err error) bool {
 	var e *Error
 	return !errors.As(err, &e) || e.Sent
+}
+
+// IsSilence reports whether err is the end of a connection, or of an attempt to connect, that the peer
+// left unanswered. After a reset, the next connection usually works. After silence, it usually times out too.
+func IsSilence(err error) bool {
+	return errors.Is(err, ErrPingTimeout) || errors.Is(err, env.ErrUnreachable)
 }
 
 // Causes of an Error, beside those of env.

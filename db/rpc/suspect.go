@@ -32,10 +32,8 @@ func (c *conn) graceLeft() time.Duration {
 
 // connectWait returns how much longer a call with Kind.FailFast waits for c to be established.
 func (c *conn) connectWait() time.Duration {
-	// After a reset, the next connection usually works. After a time-out, it usually times out too.
 	system := c.link.peer.links[System]
-	timedOut := system.lastErr == ErrPingTimeout || errors.Is(system.lastErr, env.ErrUnreachable)
-	if system.failures > 0 && timedOut {
+	if system.failures > 0 && IsSilence(system.lastErr) {
 		return 0
 	}
 	return c.graceLeft()

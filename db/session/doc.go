@@ -19,6 +19,9 @@
 // beginning goes with the first batch, which saves a round trip. Asked for again it begins
 // nothing: the session that it began may be over, and forgotten.
 //
+// A client leaves a gateway after one ping time-out, unless it has no other, or waits for the
+// outcome of a commit.
+//
 // A session is bound to one incarnation of its gateway, which every answer names. What
 // happens when that is lost depends on what was asked for last:
 //

@@ -68,9 +68,9 @@ func (r *Remote) BeginTxn(t env.Task, o kv.TxnOptions) (*Txn, *kv.Error) {
 // after a broken connection, the last one when a node was too slow to notice that.
 const attempts = 3
 
-// ask sends a step until there is an answer, under the same number, so that it is
-// executed once at most. unsure reports that an attempt without an answer may have been
-// executed; the error is then that attempt's.
+// ask sends a step until it is answered. All attempts have the same number, so the step is executed
+// at most once. unsure reports whether an unanswered attempt may have been executed; last is then
+// the error of that attempt.
 func (r *Remote) ask(t env.Task, endpoint string, q *request, left time.Duration) (p *response, unsure bool, last error) {
 	deadline := r.p.Mono() + left
 	for try := 1; ; try++ {
@@ -84,6 +84,11 @@ func (r *Remote) ask(t env.Task, endpoint string, q *request, left time.Duration
 		}
 		if !unsure {
 			unsure, last = rpc.MaybeSent(err), err
+		}
+		// Each attempt at a silent gateway costs a ping time-out, and another gateway can run the
+		// transaction again. But only this one knows the outcome of a commit that it may have received.
+		if rpc.IsSilence(err) && r.gateways.Len() > 1 && !(unsure && q.commits()) {
+			return nil, unsure, last
 		}
 		left = deadline - r.p.Mono() - r.pause
 		if try == attempts || left <= 0 || t.Sleep(r.pause) != nil {
