@@ -3,11 +3,13 @@ package cluster_test
 import (
 	"bytes"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"simulacrum/cluster"
 	"simulacrum/cluster/invariants"
+	"simulacrum/db/kv"
 	"simulacrum/internal/host/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
@@ -59,5 +61,34 @@ func TestNearlyFullDisk(t *testing.T) {
 	}
 	if n := held(c, m)["n1"]; n == 0 || n > 9 {
 		t.Errorf("n1 has %d replicas", n)
+	}
+}
+
+// The allocator's view of a disk can be outdated, so the receiver of the snapshot has the last word.
+func TestChangeFailsPromptlyIfSnapshotDoesNotFit(t *testing.T) {
+	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{"allocator.interval": int64(time.Hour)}})
+	defer s.Close()
+	const small = 1 << 20 // the disk of n1, which has no replica of the users' range
+	c := cluster.New(s, cluster.Config{Topology: cluster.Uniform([]string{"us-east"}, 4, 1, 1), MaxOffset: 500 * time.Millisecond,
+		DiskSizes: []int64{small}})
+	c.Boot()
+	s.RunUntil(sim.Time(5 * time.Second))
+	var err error
+	var ended bool
+	c.Clients()[0].Run(func(task env.Task, session *cluster.Session) {
+		for i := range 8 {
+			put := driver.Op{Kind: driver.Put, Key: fmt.Appendf(nil, "k%d", i), Value: make([]byte, small/8)}
+			if _, err := session.Do(task, []driver.Op{put}, driver.Options{}); err != nil {
+				t.Error(err)
+			}
+		}
+		last := c.Ranges()[len(c.Ranges())-1]
+		_, err = session.DB().Batch(task, kv.Header{}, &kv.AdminChangeReplicasRequest{Key: last.StartKey,
+			Changes: []kv.ReplicaChange{{NodeID: 1, StoreID: 1, To: kv.RoleVoter}}})
+		ended = true
+	})
+	s.RunUntil(sim.Time(10 * time.Second))
+	if !ended || err == nil || !strings.Contains(err.Error(), "too little room") {
+		t.Errorf("ended = %t with the error %v, want a refusal for lack of space", ended, err)
 	}
 }

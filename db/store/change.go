@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -55,7 +56,7 @@ const (
 	// changePause is how long it waits between two looks at something that takes time.
 	changePause = 50 * time.Millisecond
 	// changeAgain is the longest pause until a snapshot that was refused is sent again: the
-	// receiver may have no room for as long as another takes.
+	// receiver may be busy with another one.
 	changeAgain = 2 * time.Second
 )
 
@@ -237,9 +238,8 @@ func (c *change) addLearners(t env.Task) (added []kv.ReplicaID, err error) {
 	return added, nil
 }
 
-// awaitLearners waits until all replicas that do not vote, and that the request wants,
-// have the state and follow the log. Only then may one have a vote: before, it would count
-// in majorities and could not acknowledge anything.
+// awaitLearners waits until the non-voting replicas that the request wants have the state and
+// follow the log. An earlier vote would count in majorities, but could not acknowledge anything.
 func (c *change) awaitLearners(t env.Task) error {
 	for _, d := range c.desc.Replicas {
 		if to, _ := c.wants(d.StoreID); to == kv.RoleNone || d.Type.Votes() {
@@ -250,6 +250,11 @@ func (c *change) awaitLearners(t env.Task) error {
 		for index := c.r.State().AppliedIndex; !c.r.Follows(d.ReplicaID, index); {
 			if !sent && c.s.cfg.Env.Mono() >= again && c.r.IsLeader() && !c.s.snapshots.under(c.r, d) {
 				err := c.s.snapshots.transfer(t, c.r, d)
+				if errors.Is(err, errNoSpace) {
+					// Waiting frees no space. It would block other changes of the range, and
+					// each new attempt would block other snapshots for that store.
+					return fmt.Errorf("snapshot to %s: %w", d, err)
+				}
 				if sent = err == nil; sent {
 					live = c.s.cfg.Env.Mono() // nobody looked for as long as that took
 				} else {

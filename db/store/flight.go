@@ -74,8 +74,8 @@ func (f *flight) send(t env.Task, c *SnapshotChunk) error {
 	return nil
 }
 
-// await takes in the answers that have come, and waits for more until no more than so many bytes
-// are on their way.
+// await processes the answers that have arrived, and waits for more until at most the given number
+// of bytes is unanswered.
 func (f *flight) await(t env.Task, most int64) error {
 	for len(f.chunks) > 0 && (f.bytes > most || f.chunks[0].answer.Ready()) {
 		w := f.chunks[0]
@@ -84,7 +84,7 @@ func (f *flight) await(t env.Task, most int64) error {
 			return err
 		}
 		if !reply.Accepted {
-			return fmt.Errorf("refused: %s", reply.Reason)
+			return fmt.Errorf("refused: %w", snapshotRefusal(reply.Reason))
 		}
 		f.chunks = f.chunks[1:]
 		f.bytes -= w.size

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -33,6 +32,13 @@ func (in *incoming) move() {
 	in.moved = new(env.Promise[struct{}])
 	was.Resolve(struct{}{}, nil)
 }
+
+// snapshotRefusal is the Reason of a SnapshotReply, as an error that the sender can compare.
+type snapshotRefusal string
+
+func (r snapshotRefusal) Error() string { return string(r) }
+
+const errNoSpace snapshotRefusal = "too little room on the disk"
 
 // maxComplete bounds how many complete snapshots are remembered.
 const maxComplete = 16
@@ -130,7 +136,7 @@ func (p *snapshots) take(t env.Task, in *incoming, c *SnapshotChunk) error {
 	p.hold(in, int64(len(c.Data)))
 	in.received += int64(len(c.Data))
 	if !p.s.space.fitsSnapshot(in, c.Last) {
-		return errors.New("too little room on the disk")
+		return errNoSpace
 	}
 	if in.held <= p.memory && (!c.Last || in.snap.Stage == nil) {
 		return nil
