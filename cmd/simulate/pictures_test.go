@@ -16,7 +16,7 @@ import (
 // These commands make the pictures in docs. The second takes about 25 processor minutes, unless it
 // names one experiment, as in -run TestCharts/rebalancing.
 //
-//	go test ./cmd/simulate -run TestManual -update-pictures
+//	go test ./cmd/simulate -run TestManual -update-pictures -timeout 1h
 //	go test ./cmd/simulate -run TestCharts -update-pictures -timeout 1h
 var updatePictures = flag.Bool("update-pictures", false, "make the pictures of the manual again")
 
