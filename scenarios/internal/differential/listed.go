@@ -41,6 +41,7 @@ type entry struct {
 	JSONBScale      bool `toml:"jsonb-scale"`
 	EqualValues     bool `toml:"equal-values"`
 	NewName         bool `toml:"new-name"`
+	UnorderedWrites bool `toml:"unordered-writes"`
 	Tested          bool
 	Misordered      comparer
 }
@@ -115,6 +116,9 @@ func (e *entry) matches(d *Difference) bool {
 		return false
 	}
 	if e.FewerRows && !hasFewerRows(d.Got, d.Want) {
+		return false
+	}
+	if e.UnorderedWrites && !hasUnorderedWrites(d.Statement) {
 		return false
 	}
 	if e.Misordered != "" && !d.comparesMisordered(e.Misordered) {

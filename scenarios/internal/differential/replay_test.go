@@ -181,6 +181,23 @@ func TestUnspecifiedResultsAreListed(t *testing.T) {
 	wantMismatches(t, builtIn(), e, 1)
 }
 
+func TestOnlyUnorderedWritesOfOneTableMayDiffer(t *testing.T) {
+	const deletion = "WITH a AS (DELETE FROM t WHERE k = 1 RETURNING k)"
+	for rest, mismatches := range map[string]int{
+		", b AS (UPDATE t SET v = 'x' RETURNING k) SELECT count(*) FROM b":                                  0,
+		", b AS (SELECT k FROM a) UPDATE t SET v = 'x' RETURNING k":                                         0,
+		", b AS (UPDATE t SET v = 'x' WHERE k IN (SELECT k + 1 FROM a) RETURNING k) SELECT count(*) FROM b": 1,
+		" UPDATE u SET k = 2 RETURNING k":                                                                   1,
+		" SELECT k FROM a":                                                                                  1,
+	} {
+		t.Run(rest, func(t *testing.T) {
+			e := recordScript(t, "CREATE TABLE u AS SELECT 1 AS k", deletion+rest)
+			e.Steps[len(e.Steps)-1].Got.Rows[0][0] = []byte("7")
+			wantMismatches(t, builtIn(), e, mismatches)
+		})
+	}
+}
+
 // In a hierarchy, a column's number can be that of tableoid, which differs between instances.
 func TestNumberedTableOID(t *testing.T) {
 	e := recordScript(t, "CREATE TABLE heir () INHERITS (t)", "SET dialect = cockroachdb", "SELECT @1, @3 FROM t")
