@@ -23,6 +23,8 @@ type projectSet struct {
 	out   *types.Batch
 }
 
+// newProjectSet returns the operator of n. As in a projection, a volatile routine is called for a row
+// only after the statement has written the rows before it.
 func newProjectSet(c *Context, n *plan.ProjectSet) (Operator, error) {
 	in, err := c.Build(n.Input)
 	if err != nil {
@@ -30,6 +32,9 @@ func newProjectSet(c *Context, n *plan.ProjectSet) (Operator, error) {
 	}
 	p := &projectSet{c: c, n: n, in: in, cols: n.Input.Base().Cols, out: newBatch(n.B.Cols, 0)}
 	for _, f := range n.Funcs {
+		if c.writing && f.Func != nil && f.Func.Volatile || needsRowOrder(f.Args, c.writing) {
+			p.in = &singleRows{in: in}
+		}
 		var progs []*scalar.Program
 		for _, a := range f.Args {
 			progs = append(progs, c.compile(a, p.cols))

@@ -85,12 +85,13 @@ func newFilter(c *Context, n *plan.Filter) (Operator, error) {
 
 // filtered returns the rows of in that satisfy cond, which may be nil. Where levels are honoured, a
 // condition with effects sees a row only after the consumer has finished the previous one, as in
-// PostgreSQL. WHERE pg_try_advisory_lock(id) LIMIT 1 then takes one lock.
+// PostgreSQL. WHERE pg_try_advisory_lock(id) LIMIT 1 then takes one lock. In any cluster, the same
+// holds for a condition that can observe the effects of earlier rows.
 func (c *Context) filtered(in Operator, cols []plan.Col, cond scalar.Expr) Operator {
 	if cond == nil {
 		return in
 	}
-	if c.honorsLevels() && hasEffects(cond) {
+	if c.honorsLevels() && hasEffects(cond) || needsRowOrder([]scalar.Expr{cond}, c.writing) {
 		in = &singleRows{in: in}
 	}
 	return &filter{c: c, in: in, cond: c.compile(cond, cols), cols: cols}

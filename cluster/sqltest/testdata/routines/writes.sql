@@ -143,6 +143,14 @@ INSERT INTO ranks SELECT k, next_rank() FROM generate_series(1, 3) k
 UPDATE ranks SET n = next_rank()
 SELECT array_agg(n ORDER BY n) FROM ranks
   => array_agg: {4,5,6}
+-- So does one that returns a set, the argument of such a function, and a filter.
+CREATE FUNCTION next_ranks() RETURNS SETOF int LANGUAGE sql AS 'SELECT coalesce(max(n), 0) + 1 FROM ranks'
+INSERT INTO ranks SELECT k, next_ranks() FROM generate_series(11, 12) k RETURNING n
+  => n: 7; 8
+INSERT INTO ranks SELECT k, unnest(ARRAY[next_rank()]) FROM generate_series(13, 14) k RETURNING n
+  => n: 9; 10
+INSERT INTO ranks SELECT k, k FROM generate_series(15, 17) k WHERE next_rank() < 17 RETURNING n
+  => n: 15; 16
 CREATE VIEW ranked AS SELECT k FROM ranks
 CREATE FUNCTION discard() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'
 CREATE TRIGGER discard INSTEAD OF INSERT ON ranked FOR EACH ROW EXECUTE FUNCTION discard()
