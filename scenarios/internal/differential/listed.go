@@ -40,7 +40,6 @@ type entry struct {
 	LastDigits      bool `toml:"last-digits"`
 	JSONBScale      bool `toml:"jsonb-scale"`
 	EqualValues     bool `toml:"equal-values"`
-	NewName         bool `toml:"new-name"`
 	UnorderedWrites bool `toml:"unordered-writes"`
 	Tested          bool
 	Misordered      comparer
@@ -122,9 +121,6 @@ func (e *entry) matches(d *Difference) bool {
 		return false
 	}
 	if e.Misordered != "" && !d.comparesMisordered(e.Misordered) {
-		return false
-	}
-	if e.NewName && slices.ContainsFunc(d.Related, func(s *corpus.Statement) bool { return s.Defines() == d.Defines() }) {
 		return false
 	}
 	for _, used := range e.Uses {

@@ -108,11 +108,22 @@ func (r *replayer) replaySession(open func() (session, error), steps []Step) err
 	return nil
 }
 
+// dropInvalidIndexes removes what a failed concurrent build leaves in PostgreSQL. The database leaves
+// nothing, so any later statement that meets the index or its name would differ.
+const dropInvalidIndexes = `DO $$ DECLARE i regclass; BEGIN
+	FOR i IN SELECT indexrelid FROM pg_catalog.pg_index JOIN pg_catalog.pg_class c ON c.oid = indexrelid WHERE NOT indisvalid AND relkind = 'i' LOOP
+		EXECUTE 'DROP INDEX ' || i;
+	END LOOP; END $$`
+
+// replayStep runs a step on the reference, and compares the responses. It fails if the connection is lost.
 func (r *replayer) replayStep(s session, step Step) error {
 	undo := step.isUndone()
 	want := s.execOrTry(step.Statement, undo)
 	if want.Fatal {
 		return errorOf(want)
+	}
+	if r.ref.isPostgres && want.Code != "" && step.Mentions("concurrently") && !s.InTxn() {
+		s.query(dropInvalidIndexes, "") // an index that remains can only cause a false difference, which is reported
 	}
 	r.compare(step, want, undo)
 	return nil

@@ -131,6 +131,15 @@ func TestUnusedIndexExpressionNeedsNoPrivilege(t *testing.T) {
 	wantMismatches(t, builtIn(), e, 1)
 }
 
+func TestFailedConcurrentIndexLeavesNothingInPostgres(t *testing.T) {
+	const build = "CREATE UNIQUE INDEX CONCURRENTLY IF NOT EXISTS i ON t (v)"
+	e := recordScript(t, "UPDATE t SET v = 'a'", build, build, "REINDEX TABLE t", "ALTER TABLE t ALTER v TYPE char(2)", "CREATE INDEX i ON t (k)")
+	r, err := startPostgres(t).Replay(e, nil)
+	if err != nil || r.Agreed != len(e.Steps) {
+		t.Errorf("got %+v and error %v, want all %d steps to agree", r, err, len(e.Steps))
+	}
+}
+
 func TestUnspecifiedResultsAreListed(t *testing.T) {
 	e := recordScript(t, "SELECT '[1.50, 2.0]'::jsonb FROM t GROUP BY 1")
 	e.Steps[len(e.Steps)-1].Got.Rows[0][0] = []byte("[1.5, 2]")
