@@ -180,3 +180,10 @@ func TestAccessToReasonsInWarnings(t *testing.T) {
 		}
 	}
 }
+
+// CockroachDB's CREATE on a view is not enough to replace its query, which runs as its owner.
+func TestTemporaryViewDoesNotStandInForOwnership(t *testing.T) {
+	_, _, ann := rootAndAnn(t, "SET dialect = cockroachdb; CREATE VIEW v AS SELECT 1 AS a; GRANT CREATE ON v TO ann; GRANT CREATE ON SCHEMA public TO ann")
+	ann.expect(t, "CREATE TEMPORARY VIEW v AS SELECT 2 AS a", "")
+	ann.expect(t, "CREATE OR REPLACE VIEW v AS SELECT 3 AS a", "error 42501")
+}

@@ -131,12 +131,12 @@ func CheckTargets(c *Catalog, s tree.Statement) (err error) {
 	case *tree.CreateIndex:
 		return resolveTarget(c, s.Table).notCatalog()
 	case *tree.CreateComposite:
-		if !s.IfNotExists && c.kindOf(inCreationSchema(c, s.Name))&(indexRelation|sequenceRelation) != 0 {
+		if !s.IfNotExists && c.kindOf(c.InCreationSchema(s.Name))&(indexRelation|sequenceRelation) != 0 {
 			return DuplicateRelation(s.Name.Table)
 		}
 	case *tree.CreateView:
 		if s.Replace && !s.Temporary {
-			return resolveTarget(c, inCreationSchema(c, s.Name)).is("VIEW")
+			return resolveTarget(c, c.InCreationSchema(s.Name)).is("VIEW")
 		}
 	case *tree.Refresh:
 		return resolveTarget(c, s.Name).among(withRowType&^viewRelation, "table or materialized view")
@@ -152,8 +152,8 @@ func CheckTargets(c *Catalog, s tree.Statement) (err error) {
 	return err
 }
 
-// inCreationSchema qualifies the name of a new object with the first existing schema of the search path.
-func inCreationSchema(c *Catalog, n tree.TableName) tree.TableName {
+// InCreationSchema qualifies the name of a new object with the first existing schema of the search path.
+func (c *Catalog) InCreationSchema(n tree.TableName) tree.TableName {
 	db, err := c.Database(n.Catalog)
 	for _, s := range c.SearchPath() {
 		if err == nil && n.Schema == "" && c.Named(records.Name{Database: db.ID, Name: s}) != nil {

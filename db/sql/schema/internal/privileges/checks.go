@@ -91,7 +91,7 @@ func (c checker) createTable(s *tree.CreateTable) error {
 
 // createView lets only the owner replace a view, because its query runs with the owner's privileges.
 func (c checker) createView(s *tree.CreateView) error {
-	if t := c.table(s.Name); t != nil && s.Replace && !s.Temporary {
+	if t := c.table(c.cat.InCreationSchema(s.Name)); t != nil && s.Replace && !s.Temporary {
 		return cmp.Or(c.cat.CheckAlter(t), c.cat.CheckOwner(&t.Header, "view"), c.createBeside(t))
 	}
 	return nil

@@ -17,7 +17,8 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// CreateView runs CREATE VIEW and CREATE MATERIALIZED VIEW.
+// CreateView runs CREATE VIEW and CREATE MATERIALIZED VIEW. OR REPLACE replaces only a view in the
+// schema where it would create one, and not one that the search path finds elsewhere.
 func CreateView(e *ddl.Statement, s *tree.CreateView) error {
 	if s.Temporary {
 		n, err := e.TemporaryName(s.Name)
@@ -30,7 +31,7 @@ func CreateView(e *ddl.Statement, s *tree.CreateView) error {
 	}
 	var replaced *catalog.Table
 	if s.Replace {
-		if t, err := e.Catalog.Table(s.Name); err == nil && t.Kind != catalog.VirtualKind {
+		if t, err := e.Catalog.Table(e.Catalog.InCreationSchema(s.Name)); err == nil && t.Kind != catalog.VirtualKind {
 			if t.Kind != catalog.ViewKind {
 				return sqlstate.New(sqlstate.WrongObjectType, "%q is not a view", s.Name.Table)
 			}
