@@ -169,6 +169,12 @@ func StoreKey(name string) Key { return append(Key{localByte, localStore}, name.
 // RangeDescriptorKey holds the descriptor of the range that begins at start.
 func RangeDescriptorKey(start Key) Key { return append(rangeLocal(start), kindDescriptor) }
 
+// IsRangeDescriptorKey reports whether k is a result of RangeDescriptorKey.
+func IsRangeDescriptorKey(k Key) bool {
+	_, rest, ok := DecodeRangeLocal(k)
+	return ok && len(rest) == 1 && rest[0] == kindDescriptor
+}
+
 // TxnRecordKey holds the record of a transaction, which is anchored at the first
 // key that it wrote. If that belongs to another key, so does the record.
 func TxnRecordKey(anchor Key, txn TxnID) Key {

@@ -170,3 +170,26 @@ func TestFrozenRangeDoesNotWaitForMetaIntent(t *testing.T) {
 	w.until(10*time.Second, "r3 does not look up the outcome", func() bool { return w.sim.ProbeCount(rules.MergeOutcomeLookedUp) > 0 })
 	runTaskOn(n, "the transaction with its record in the frozen range", change.Commit)
 }
+
+// A merge refreshes its reads while its right side is frozen. It must not ask about a lock whose
+// transaction record is there.
+func TestRefreshOfMergeDoesNotWaitForFrozenRange(t *testing.T) {
+	w := newWorld(t, nil, nil)
+	n, left, right := w.node(4), w.descs[1], w.descs[2]
+	locked := keys.Meta2Key(right.EndKey)
+	beginWithIntents(n, dialogueKey("x"), locked)
+	merge := beginWithIntents(n, keys.RangeDescriptorKey(left.StartKey))
+	runTaskOn(n, "the merge", func(task env.Task) error {
+		if _, err := merge.Del(task, keys.RangeDescriptorKey(right.StartKey)); err != nil {
+			return err
+		}
+		if _, err := n.db.Batch(task, kv.Header{}, &kv.SubsumeRequest{Right: *right, Txn: merge.Txn().TxnMeta}); err != nil {
+			return err
+		}
+		_, err := n.db.Batch(task, kv.Header{Txn: merge.Txn()}, &kv.RefreshRequest{Key: locked, RefreshFrom: merge.Txn().MinTS})
+		if err == nil || kv.AsError(err).Kind != kv.LockConflict {
+			t.Errorf("the refresh returned %v, want a lock conflict", err)
+		}
+		return nil
+	})
+}
