@@ -41,6 +41,7 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	wantMismatches(t, ref, recordScript(t, "CREATE TABLE c (v text GENERATED ALWAYS AS ('c') STORED) INHERITS (t)", "INSERT INTO c (k) VALUES (3)",
 		"UPDATE t SET v = 'b' RETURNING v"), 0)
 	wantMismatches(t, ref, recordScript(t, "CREATE SEQUENCE s START 5 RESTART 7", "SELECT * FROM s"), 0)
+	wantMismatches(t, ref, recordScript(t, "CREATE ROLE keeper CREATEROLE", "CREATE ROLE heir BYPASSRLS", "SET ROLE keeper", "ALTER ROLE heir LOGIN"), 0)
 	wantMismatches(t, ref, recordScript(t, "SELECT pg_typeof(k) FROM t HAVING true"), 0)
 	wantMismatches(t, ref, recordScript(t, "CREATE TYPE pair AS (x int4, y int4)", "ALTER TABLE t ADD b pair",
 		"DELETE FROM t WHERE EXISTS (SELECT FROM t AS b WHERE b.ctid < t.ctid)"), 0)
