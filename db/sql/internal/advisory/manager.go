@@ -137,10 +137,15 @@ func scanQueues(t env.Task, tx *kv.TxnHandle, prefix keys.Key) (all []*queue, er
 //
 // A conditional put would save a round trip, but one that was delayed in the network could recreate
 // a request after its release. A transaction cannot, because the release has read the key.
+//
+// Only a retry locks the queue. Without the lock, one of many concurrent updates would starve, move
+// to a future timestamp, and make all later ones wait for that time.
 func (m *Manager) update(t env.Task, key Key, change func(*queue)) (q *queue, err error) {
 	at, changed := key.encode(), false
+	var locking kv.Locking
 	attempt := func(tx *kv.TxnHandle) error {
-		old, err := tx.Get(t, at)
+		old, err := tx.GetLocked(t, at, locking)
+		locking.Lock = kv.LockExclusive
 		if q = (&queue{Key: key}); err == nil && old.Exists {
 			q, err = decodeQueue(at, old.Bytes)
 		}

@@ -45,14 +45,19 @@ func (s *session) Rows(b *types.Batch) error {
 // connect starts three nodes with a table t, and returns a session on each.
 func connect(t *testing.T) (a, b, c *session) { return connectTo(t, sqltest.New(t, 3)) }
 
+func connectAt(t *testing.T, w *sqltest.World, node int) (s *session) {
+	w.DoAt(node, func(task env.Task, e env.Env, _ *kv.DB) error {
+		c, err := w.Cluster.Nodes()[node].Server().SQL().Open(task, conn.Options{})
+		s = &session{t: t, w: w, env: e, conn: c}
+		return err
+	})
+	return s
+}
+
 func connectTo(t *testing.T, w *sqltest.World) (a, b, c *session) {
 	var all [3]*session
 	for i := range all {
-		w.DoAt(i, func(task env.Task, e env.Env, _ *kv.DB) error {
-			c, err := w.Cluster.Nodes()[i].Server().SQL().Open(task, conn.Options{})
-			all[i] = &session{t: t, w: w, env: e, conn: c}
-			return err
-		})
+		all[i] = connectAt(t, w, i)
 	}
 	all[0].run("CREATE TABLE t (k INT PRIMARY KEY, v INT); INSERT INTO t VALUES (1, 0)", "")
 	return all[0], all[1], all[2]
@@ -118,6 +123,29 @@ func TestModesAndCounts(t *testing.T) {
 	a.run("SELECT pg_advisory_unlock(1)", "t")
 	b.await("")
 	a.run("SELECT pg_advisory_lock(1 << 31, 0)", "22003")
+}
+
+// A starving update of the queue would commit in the future, which takes longer than the clocks' offset.
+func TestConcurrentRequestsDoNotStarve(t *testing.T) {
+	a, _, _ := connect(t)
+	var sessions []*session
+	for i := range 12 {
+		sessions = append(sessions, connectAt(t, a.w, i%3))
+	}
+	for _, sql := range []string{"SELECT pg_advisory_lock_shared(1)", "SELECT pg_advisory_unlock_all()"} {
+		for _, s := range sessions {
+			s.start(sql)
+		}
+		a.sleep(400 * time.Millisecond)
+		for i, s := range sessions {
+			if !s.done {
+				t.Errorf("session %d still waits for %s", i, sql)
+			}
+		}
+		for _, s := range sessions {
+			s.await("")
+		}
+	}
 }
 
 func TestRelease(t *testing.T) {
