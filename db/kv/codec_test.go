@@ -327,6 +327,7 @@ func TestValidateAndSpan(t *testing.T) {
 		"to ignore locks":          {Header: Header{Txn: &Txn{}, WaitPolicy: WaitCommitted}, Requests: []Request{&GetRequest{Key: a, Locking: Locking{Lock: LockShared}}}},
 		"empty span":               {Requests: []Request{&ScanRequest{Key: b, EndKey: a}}},
 		"empty span [\"a\", /Min)": {Requests: []Request{&ReverseScanRequest{Key: a}}},
+		`empty span ["b", "a")`:    {Requests: []Request{&GCRequest{Key: b, EndKey: a}}},
 		"beyond":                   {Requests: []Request{&GetRequest{Key: keys.Max}}},
 		"cannot be addressed":      {Requests: []Request{&GetRequest{Key: keys.LeaseKey(1)}}},
 	} {

@@ -15,7 +15,7 @@ func (s *Store) SendAdmin(t env.Task, r *replica.Replica, ba *kv.BatchRequest) *
 	err := r.Check(ba)
 	var response kv.Response
 	if err == nil {
-		response, err = s.admin(t, r, ba.Requests[0])
+		response, err = s.admin(t, r, ba)
 	}
 	if err != nil {
 		if err.RangeID == 0 {
@@ -33,8 +33,9 @@ func (s *Store) SendAdmin(t env.Task, r *replica.Replica, ba *kv.BatchRequest) *
 	return br
 }
 
-// admin serves one such request.
-func (s *Store) admin(t env.Task, r *replica.Replica, q kv.Request) (kv.Response, *kv.Error) {
+// admin serves the only request of a batch, whose key was in the range when it arrived.
+func (s *Store) admin(t env.Task, r *replica.Replica, ba *kv.BatchRequest) (kv.Response, *kv.Error) {
+	q := ba.Requests[0]
 	switch q := q.(type) { // those that see to the lease themselves
 	case *kv.TransferLeaseRequest:
 		l, err := r.TransferLease(t, q.Target)
@@ -47,6 +48,10 @@ func (s *Store) admin(t env.Task, r *replica.Replica, q kv.Request) (kv.Response
 		return response, err
 	}
 	if err := r.AwaitLease(t); err != nil {
+		return nil, err
+	}
+	// A new leaseholder first catches up with the log, in which a split may have moved the key.
+	if err := r.Check(ba); err != nil {
 		return nil, err
 	}
 	switch q := q.(type) {
