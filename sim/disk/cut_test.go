@@ -64,8 +64,13 @@ func TestCutFiles(t *testing.T) {
 				if err := f.Truncate(int64(size)); err != nil {
 					t.Fatal(err)
 				}
-				// The cut may reach the medium without the writes that preceded it.
-				since = append(since, since[0][:min(size, len(since[0]))])
+				// The cut may reach the medium without the writes that preceded it. Write-back may have
+				// put any earlier content there.
+				for _, earlier := range since {
+					if size < len(earlier) {
+						since = append(since, earlier[:size])
+					}
+				}
 				now = append(slices.Clone(now[:min(size, len(now))]), make([]byte, max(0, size-len(now)))...)
 			case 4:
 				if err := f.Sync(); err != nil {
