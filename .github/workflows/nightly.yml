@@ -14,7 +14,7 @@ jobs:
       options: --init
     env:
       CI_NO_SKIP: 1
-    timeout-minutes: 180 # above the sum of the limits of any part's steps
+    timeout-minutes: 350 # above the sum of the limits of any part's steps
     strategy:
       fail-fast: false
       matrix:
