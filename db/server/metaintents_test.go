@@ -172,7 +172,7 @@ func TestFrozenRangeDoesNotWaitForMetaIntent(t *testing.T) {
 }
 
 // A merge refreshes its reads while its right side is frozen. It must not ask about a lock whose
-// transaction record is there.
+// transaction record is in that range.
 func TestRefreshOfMergeDoesNotWaitForFrozenRange(t *testing.T) {
 	w := newWorld(t, nil, nil)
 	n, left, right := w.node(4), w.descs[1], w.descs[2]
