@@ -1,7 +1,6 @@
 package batcheval
 
 import (
-	"bytes"
 	"fmt"
 
 	"simulacrum/db/hlc"
@@ -36,7 +35,7 @@ func visitDescriptorKeys(rd storage.Reader, s keys.Span, fn func(k, start keys.K
 			return fmt.Errorf("batcheval: %s is not a range-local key", k)
 		}
 		_, end := mvcc.EncodeSpan(keys.Span{Key: k})
-		if bytes.Equal(k, keys.RangeDescriptorKey(start)) {
+		if keys.IsRangeDescriptorKey(k) {
 			if err := fn(k, start); err != nil {
 				return err
 			}
