@@ -20,8 +20,16 @@ faults = { from = "0s", to = "0s" }
 clocks = { spread = "0%" }
 workload = { name = "register", think = "50ms", client-timeout = "10s" }
 topology = { ranges = 1, region = [{ name = "local", zones = ["a", "b", "c"], nodes = 1, clients = 6 }] }`)
-	r.await("a write", func() bool { return r.wroteSince(0) })
 	target, nodes := r.Deployment.Target(), []string{"n1", "n2", "n3"}
+	r.await("a write", func() bool { return r.wroteSince(0) })
+	for _, n := range nodes {
+		r.await("the start of "+n, func() bool { return r.host.members[n].address != "" })
+	}
+	// Clients have left a gateway that started late. After a restart, each uses the one in its zone again.
+	for _, c := range target.Topology().Clients {
+		target.Crash(c.Name)
+		target.Start(c.Name)
+	}
 
 	// The cuts come first, because clients leave a paused gateway permanently.
 	for i := range nodes {
