@@ -21,6 +21,14 @@ func (n *Node) Suspect(to string) bool {
 	return l.failures > 0 || l.conn != nil && l.conn.waiting && l.conn.graceLeft() <= 0
 }
 
+// Silent reports whether the connection of a class to a peer has timed out, and no new one has been established.
+func (n *Node) Silent(to string, class Class) bool {
+	p := n.peers[to]
+	return p != nil && p.links[class].isSilent()
+}
+
+func (l *link) isSilent() bool { return l.failures > 0 && IsSilence(l.lastErr) }
+
 // graceLeft returns the time until the answer to the pending ping is late.
 func (c *conn) graceLeft() time.Duration {
 	n := c.link.node
@@ -32,8 +40,7 @@ func (c *conn) graceLeft() time.Duration {
 
 // connectWait returns how much longer a call with Kind.FailFast waits for c to be established.
 func (c *conn) connectWait() time.Duration {
-	system := c.link.peer.links[System]
-	if system.failures > 0 && IsSilence(system.lastErr) {
+	if c.link.peer.links[System].isSilent() {
 		return 0
 	}
 	return c.graceLeft()

@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -166,6 +167,21 @@ func TestLeaderThatHearsNobodyFreesItsFollowers(t *testing.T) {
 	w := newFailoverWorld(t)
 	w.net.Cut([]string{"n2", "n3", "n4", "n5"}, []string{"n1"}, network.Drop)
 	w.writeWithin(failoverLimit, 5, "a")
+}
+
+// The delay exceeds the time-out of pings, so the leader can neither get promises nor free its followers.
+// Its last heartbeats are still in flight, and must not make the failover slower than after a crash.
+func TestLateHeartbeatsDoNotDelayFailover(t *testing.T) {
+	const lease = 4 * time.Second
+	knobs := maps.Clone(defaultTimers)
+	knobs["lease.duration"] = int64(lease)
+	knobs["rpc.ping_interval"], knobs["rpc.ping_timeout"] = int64(500*time.Millisecond), int64(1500*time.Millisecond)
+	w := newWorld(t, knobs, nil)
+	w.run(5 * time.Second)
+	leader, others, late := []string{"n1"}, []string{"n2", "n3", "n4", "n5"}, network.LinkFault{Delay: 2500 * time.Millisecond}
+	w.net.Degrade(leader, others, late)
+	w.net.Degrade(others, leader, late)
+	w.writeWithin(lease+time.Second, 5, "a")
 }
 
 func TestSimultaneousCampaignsElectOne(t *testing.T) {

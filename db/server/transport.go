@@ -150,3 +150,6 @@ func (s *Server) serveTransport() {
 		return reply
 	})
 }
+
+// silent reports whether a node has stopped answering on the connection for Raft messages and heartbeats.
+func (tr *transport) silent(n kv.NodeID) bool { return tr.rpc.Silent(tr.peers.address(n), rpc.Raft) }

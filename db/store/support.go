@@ -67,6 +67,9 @@ func (s *supportHost) HealthChanged(id kv.StoreID) {
 // Near implements support.Host.
 func (s *supportHost) Near(n kv.NodeID) bool { return s.cfg.Near == nil || s.cfg.Near(n) }
 
+// Silent implements support.Host.
+func (s *supportHost) Silent(n kv.NodeID) bool { return s.cfg.Silent != nil && s.cfg.Silent(n) }
+
 // Backlogged implements support.Host.
 func (s *supportHost) Backlogged(n kv.NodeID) bool {
 	return s.cfg.Backlogged != nil && s.cfg.Backlogged(n)

@@ -28,6 +28,8 @@ type Host interface {
 	Near(kv.NodeID) bool
 	// Backlogged reports whether bulk data fills the link to a node.
 	Backlogged(kv.NodeID) bool
+	// Silent reports whether a node has stopped answering, so that nothing can be sent to it.
+	Silent(kv.NodeID) bool
 }
 
 // Config is what a Tracker needs.
@@ -207,11 +209,12 @@ func (t *Tracker) Receive(from kv.NodeID, h *Heartbeat) {
 
 // extend prolongs the promise to a peer that was just heard, and reports whether that has begun an epoch.
 //
-// A promise to an earlier incarnation runs out first. Its leaders are gone, but they can free their followers
-// only some time after the restart. A store that kept crashing before then would hold those followers for ever.
+// A promise runs out if it cannot reach the leaders that it was made for, since it would only hold their followers.
+// The leaders of an earlier incarnation are gone, and a store that keeps crashing never frees its followers.
+// A silent peer cannot free them either, although heartbeats that it sent earlier may still arrive.
 func (t *Tracker) extend(p *peer) (began bool) {
 	began = t.hasPassed(p.given.Until)
-	if t.cfg.Env.Mono() < p.shunnedUntil || !began && p.hasRestarted() {
+	if t.cfg.Env.Mono() < p.shunnedUntil || !began && (p.hasRestarted() || t.cfg.Host.Silent(p.node)) {
 		return false
 	}
 	if began {
