@@ -11,6 +11,7 @@ import (
 	"simulacrum/cluster/invariants"
 	"simulacrum/db/kv"
 	"simulacrum/internal/host/soak"
+	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
@@ -90,5 +91,35 @@ func TestChangeFailsPromptlyIfSnapshotDoesNotFit(t *testing.T) {
 	s.RunUntil(sim.Time(10 * time.Second))
 	if !ended || err == nil || !strings.Contains(err.Error(), "too little room") {
 		t.Errorf("ended = %t with the error %v, want a refusal for lack of space", ended, err)
+	}
+}
+
+// The disk of n2 stays below the allocator's limits, so only the refused snapshot shows that its replica must move.
+func TestReplicaWithoutSpaceForItsSnapshotMoves(t *testing.T) {
+	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{"allocator.interval": int64(time.Hour), "raft.log.bytes": 1024}})
+	defer s.Close()
+	const small = 1 << 20
+	c := cluster.New(s, cluster.Config{Topology: cluster.Uniform([]string{"us-east"}, 4, 1, 1), MaxOffset: 500 * time.Millisecond,
+		DiskSizes: []int64{0, small}})
+	c.Boot()
+	hasUserRange := func(n *cluster.Node) bool { return n.Server().Replica(2) != nil }
+	spare, smallNode := c.Nodes()[0], c.Nodes()[1]
+	if s.RunUntil(sim.Time(30 * time.Second)); hasUserRange(spare) || !hasUserRange(smallNode) {
+		t.Fatal("r2 must begin on n2, and not on n1")
+	}
+	// Unlike a crash, the cut leaves n2 live, and so nothing else makes the allocator look at r2.
+	cut := c.Cut([]string{"n3", "n4"}, []string{"n2"}, nemesis.Drop)
+	c.Clients()[0].Run(func(task env.Task, session *cluster.Session) {
+		for i := range 8 {
+			put := driver.Op{Kind: driver.Put, Key: fmt.Appendf(nil, "k%d", i), Value: make([]byte, small/16)}
+			if _, err := session.Do(task, []driver.Op{put}, driver.Options{}); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+	s.RunUntil(sim.Time(time.Minute))
+	cut.Heal()
+	if s.RunUntil(sim.Time(90 * time.Second)); !hasUserRange(spare) || hasUserRange(smallNode) {
+		t.Error("r2 has not moved from n2 to n1")
 	}
 }

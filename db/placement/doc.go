@@ -21,13 +21,13 @@
 // leases, bytes, requests, CPU, writes) of what lies outside a band around the mean.
 //
 // Why nothing goes round in circles: order the state of a cluster by missing and
-// surplus replicas, then by violated constraints, then by the excess on nearly full disks, then by
-// the rest of the scores, then by how well leases stand (preference, nearness), then by
-// imbalance. Each decision that is carried out moves the cluster strictly down in this order: a
-// move for load may not worsen any score, any standing of a lease, or the imbalance in any
-// dimension, and must lessen one of them. So repeated decisions end, and no decision is undone
-// by the next one while the state they look at stays what it was. Against states that do change
-// there are the width of the bands and the gap that source and target must have.
+// surplus replicas, then by violated constraints, then by stranded replicas and the excess on
+// nearly full disks, then by the rest of the scores, then by how well leases stand
+// (preference, nearness), then by imbalance. Each decision that is carried out moves the cluster
+// strictly down in this order: a move for load may not worsen any score, any standing of a lease,
+// or the imbalance in any dimension, and must lessen one of them. So repeated decisions end, and no
+// decision is undone by the next one while the state they look at stays what it was. Against states
+// that do change there are the width of the bands and the gap that source and target must have.
 //
 // The alternative, a weighted sum of all goals, was rejected: nobody can read off it
 // why a replica moved, and weights that are right for three stores are wrong for ninety.

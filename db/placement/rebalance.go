@@ -131,6 +131,9 @@ func (s *search) consider(target int) {
 			o.fill, o.relief, o.dim = s.fill(target), s.relief(target), numDimensions
 			s.better = append(s.better, o)
 		case held || len(s.better) > 0:
+		case sameViolations && slices.Contains(s.r.Stranded, r.id) && s.safeMove(k, target):
+			o.dim = Bytes
+			s.addLighter(o)
 		case way == 0 && s.relieves(&o) && s.safeMove(k, target),
 			way > 0 && sameViolations && s.nearlyFull(r) && s.relieves(&o) && o.dim == Bytes && s.safeMove(k, target):
 			s.addLighter(o)

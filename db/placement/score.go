@@ -22,6 +22,9 @@ type Range struct {
 	Load        Load
 	Origins     []Origin     // of the requests, in any order; may be missing
 	Behind      []kv.StoreID // whose logs the Raft leader does not know to be up to date
+	// Stranded are those of Behind that have no space for the snapshot that their replicas need. Their disks
+	// need not look full, since a snapshot takes space beside the replica that it replaces.
+	Stranded []kv.StoreID
 }
 
 // Role is what a replica on a store is meant to be.

@@ -324,6 +324,7 @@ func (a *allocator) tell(m Movement) {
 // placedReplicas is a store as the placedRanges of its allocator.
 type placedReplicas Store
 
+// describe returns what placement needs to know of a range. It reports false unless this store is in charge of it.
 func (k *placedReplicas) describe(id kv.RangeID) (r placedRange, ok bool) {
 	rep := (*Store)(k).Replica(id)
 	if rep == nil {
@@ -337,6 +338,7 @@ func (k *placedReplicas) describe(id kv.RangeID) (r placedRange, ok bool) {
 	r.Range = placement.Range{Desc: rep.Desc(), Size: rep.State().Stats.Total(), Load: rep.Load()}
 	if charge == replica.InCharge {
 		r.Leaseholder, r.Behind = k.cfg.StoreID, rep.Behind()
+		r.Stranded = k.snapshots.stranded(rep, r.Behind)
 	}
 	rep.VisitOrigins(func(n kv.NodeID, requests int64) { r.gateways = append(r.gateways, gateway{n, requests}) })
 	return r, true

@@ -103,6 +103,7 @@ var stepRules = append(fieldrule.While("after a change of the replicas", replica
 		return true
 	}),
 	fieldrule.Free[Store]("snapshots.outgoing snapshots.complete", "they only avoid repeated work"),
+	fieldrule.Free[Store]("snapshots.refused", "it only advises the allocator"),
 	fieldrule.Free[Store]("snapshots.s snapshots.rate snapshots.memory snapshots.limit snapshots.idle drainLine tellLine", "only Open sets them"),
 	fieldrule.Free[Store]("gc splits replicaGC leftovers allocator loadSplits merges checks followed holders tickTimer repairing shedding needAgain",
 		"they decide only when work is done, and the work checks its conditions again"),

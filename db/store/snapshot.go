@@ -1,6 +1,7 @@
 package store
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -32,6 +33,8 @@ type snapshots struct {
 	// complete are the last ones that were received whole. An answer may be lost, and then the
 	// last chunk comes again.
 	complete []source
+	// refused are the replicas whose stores had no space for the last snapshot that was sent to them.
+	refused []target
 }
 
 // source is a snapshot as its receiver knows it: two senders may use the same number.
@@ -83,14 +86,36 @@ func (p *snapshots) transfer(t env.Task, r *replica.Replica, to kv.ReplicaDescri
 	return p.finish(t, r, p.begin(r, to))
 }
 
+// finish sends a snapshot that begin has registered, and reports the outcome to its replica.
 func (p *snapshots) finish(t env.Task, r *replica.Replica, key target) error {
 	err := p.send(t, r, key.to)
 	if err != nil {
 		p.s.cfg.Env.Probe(probeSnapFailed)
 	}
 	p.outgoing = slices.DeleteFunc(p.outgoing, func(k target) bool { return k == key })
+	p.refused = slices.DeleteFunc(p.refused, func(k target) bool { return k.isObsolete() || k.from == r && k.to.ReplicaID == key.to.ReplicaID })
+	if errors.Is(err, errNoSpace) {
+		p.refused = append(p.refused, key)
+		p.s.allocator.events.watch(r.RangeID())
+	}
 	r.ReportSnapshot(key.to.ReplicaID, err == nil)
 	return err
+}
+
+// isObsolete reports whether the sender no longer leads, or the receiver has left the range.
+func (k target) isObsolete() bool {
+	d, ok := k.from.Desc().Replica(k.to.StoreID)
+	return k.from.Gone() || !k.from.IsLeader() || !ok || d.ReplicaID != k.to.ReplicaID
+}
+
+// stranded returns those of the stores behind r that have refused its last snapshot for lack of space.
+func (p *snapshots) stranded(r *replica.Replica, behind []kv.StoreID) (stores []kv.StoreID) {
+	for _, k := range p.refused {
+		if k.from == r && !k.isObsolete() && slices.Contains(behind, k.to.StoreID) {
+			stores = append(stores, k.to.StoreID)
+		}
+	}
+	return stores
 }
 
 // send streams the state as it is now, which may be newer than when consensus
