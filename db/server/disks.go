@@ -193,7 +193,7 @@ func (s *Server) openStore(t env.Task, id kv.StoreID, incarnation uint32, e env.
 	return store.Open(t, store.Config{
 		Env: e, Engine: engine, Clock: s.clock, NodeID: s.cfg.NodeID, StoreID: id, Incarnation: incarnation, Version: &s.gate,
 		Transport: (*transport)(s), Cluster: (*clusterView)(s), Observer: s.cfg.Observer, Sender: (*anywhere)(s), DB: s.db,
-		Interceptors: s.cfg.RaftInterceptors, Near: s.near, Served: served,
+		Interceptors: s.cfg.RaftInterceptors, Distance: s.distance, Served: served,
 		Backlogged: (*transport)(s).backlogged, Silent: (*transport)(s).silent,
 	})
 }

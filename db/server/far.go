@@ -3,6 +3,7 @@ package server
 import (
 	"time"
 
+	"simulacrum/db/internal/support"
 	"simulacrum/db/kv"
 	"simulacrum/db/kvclient"
 	"simulacrum/db/placement"
@@ -33,6 +34,21 @@ func (s *Server) near(n kv.NodeID) bool {
 	there, _ := s.localityOf(n).Value(placement.RegionKey)
 	here, _ := s.cfg.Locality.Value(placement.RegionKey)
 	return here == there
+}
+
+// distance implements support.Host.Distance with the round trips that stores have gossiped.
+func (s *Server) distance(n kv.NodeID) time.Duration {
+	if s.near(n) {
+		return 0
+	}
+	there, _ := s.localityOf(n).Value(placement.RegionKey)
+	here, _ := s.cfg.Locality.Value(placement.RegionKey)
+	for _, r := range (*clusterView)(s).RoundTrips() {
+		if r.A[0].Value == min(here, there) && r.B[0].Value == max(here, there) {
+			return max(r.Time, 1)
+		}
+	}
+	return support.MaxDistance
 }
 
 // Count implements conn.Places.

@@ -64,8 +64,13 @@ func (s *supportHost) HealthChanged(id kv.StoreID) {
 	(*Store)(s).shedLeases()
 }
 
-// Near implements support.Host.
-func (s *supportHost) Near(n kv.NodeID) bool { return s.cfg.Near == nil || s.cfg.Near(n) }
+// Distance implements support.Host.
+func (s *supportHost) Distance(n kv.NodeID) time.Duration {
+	if s.cfg.Distance == nil {
+		return 0
+	}
+	return s.cfg.Distance(n)
+}
 
 // Silent implements support.Host.
 func (s *supportHost) Silent(n kv.NodeID) bool { return s.cfg.Silent != nil && s.cfg.Silent(n) }

@@ -17,8 +17,9 @@ const (
 	slowFactor, slowMargin = 4, 20 * time.Millisecond
 	// silentRounds without an echo show that a link was cut, and not only slow.
 	silentRounds = 4
-	// regionDistance is the part of a round trip to another region that distance can explain.
-	regionDistance = 300 * time.Millisecond
+	// MaxDistance limits the distance between regions. A slow node that is alone in its region would
+	// otherwise only seem far away.
+	MaxDistance = 150 * time.Millisecond
 	// SlowPeriod is how long a store still counts as slow after the last sign of it. It keeps leases from
 	// moving back and forth.
 	SlowPeriod = 30 * time.Second
@@ -88,11 +89,9 @@ func (p *health) trip() time.Duration {
 }
 
 // excess returns the part of a round trip to a peer that distance does not explain. It is never 0.
+// Routes between regions vary, so twice the shortest round trip is still normal.
 func (t *Tracker) excess(p *peer, trip time.Duration) time.Duration {
-	if !t.cfg.Host.Near(p.node) {
-		trip -= regionDistance
-	}
-	return max(trip, 1)
+	return max(trip-2*min(t.cfg.Host.Distance(p.node), MaxDistance), 1)
 }
 
 // takeSamples ends the round of each link, and returns the peers whose links have enough samples.
@@ -130,7 +129,7 @@ func (t *Tracker) Reconnected(n kv.NodeID) {
 // ownDelay returns the Delay and the Peak of this store. If two peers are in its region, only those count,
 // since distance hides a small delay.
 func (t *Tracker) ownDelay(heard []*peer) (delay, peak time.Duration) {
-	near := slices.DeleteFunc(slices.Clone(heard), func(p *peer) bool { return !t.cfg.Host.Near(p.node) })
+	near := slices.DeleteFunc(slices.Clone(heard), func(p *peer) bool { return t.cfg.Host.Distance(p.node) > 0 })
 	if len(near) < 2 {
 		near = heard
 	}

@@ -24,8 +24,9 @@ type Host interface {
 	SupportChanged(kv.StoreID)
 	// HealthChanged is called when a store is found slow, or the host's own store stalls or recovers.
 	HealthChanged(kv.StoreID)
-	// Near reports whether a node is in the host's region.
-	Near(kv.NodeID) bool
+	// Distance returns the shortest round trip that any node has measured between the host's region and a
+	// node's. It is 0 within a region, and MaxDistance if it is unknown.
+	Distance(kv.NodeID) time.Duration
 	// Backlogged reports whether bulk data fills the link to a node.
 	Backlogged(kv.NodeID) bool
 	// Silent reports whether a node has stopped answering, so that nothing can be sent to it.
