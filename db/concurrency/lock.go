@@ -158,6 +158,24 @@ func (l *lock) enter(g *LockGuard, strength kv.LockStrength) int {
 	return i
 }
 
+// endPromotions puts requests back into the order of arrival if their transactions no longer hold the key.
+// Their places would otherwise disagree with those at other keys, and could form a cycle without any lock.
+func (l *lock) endPromotions() {
+	end := 0
+	for end < len(l.queue) && l.queue[end].promotes {
+		end++
+	}
+	for i := end - 1; i >= 0; i-- {
+		if l.holder(l.queue[i].guard.req.txnID()) != nil {
+			continue
+		}
+		l.queue[i].promotes = false
+		for k := i; k+1 < len(l.queue) && l.queue[k+1].before(&l.queue[k]); k++ {
+			l.queue[k], l.queue[k+1] = l.queue[k+1], l.queue[k]
+		}
+	}
+}
+
 func (l *lock) empty() bool {
 	return len(l.holders) == 0 && len(l.queue) == 0 && len(l.readers) == 0 && l.finders == 0
 }

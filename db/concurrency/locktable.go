@@ -330,9 +330,9 @@ func (t *LockTable) leave(g *LockGuard) {
 	t.settle(l)
 }
 
-// settle finds out what each waiter at the lock waits for now, and forgets the lock if
-// nobody has to do with it.
+// settle updates the order and the waits of a lock's queue after a change, and removes the lock if it is unused.
 func (t *LockTable) settle(l *lock) {
+	l.endPromotions()
 	head := l.head(t.finished)
 	for i := range l.queue {
 		if g := l.queue[i].guard; g.at == l && !g.reads() {

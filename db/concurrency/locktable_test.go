@@ -99,6 +99,9 @@ func TestLockTableModel(t *testing.T) {
 				}
 			}
 			m.holders = kept
+			for _, r := range m.requests {
+				r.promotes = r.promotes && slices.ContainsFunc(kept, func(h modelHolder) bool { return h.key == r.key && h.txn == r.txn })
+			}
 		}
 		t.Repeat(map[string]func(*rapid.T){
 			"arrive": func(t *rapid.T) {
@@ -528,5 +531,32 @@ func TestRequestPassesThoseThatWaitForItsTransaction(t *testing.T) {
 	lt.Dequeue(first)
 	if write.Waiting().Kind != WaitNone {
 		t.Errorf("the write waits:\n%s", &lt)
+	}
+}
+
+// The later request is first at b only because its transaction holds b. It waits for the earlier one at a,
+// so the two would wait for each other if it stayed first after the release.
+func TestPromotionEndsWithItsLock(t *testing.T) {
+	var lt LockTable
+	meta := func(txn int) kv.TxnMeta { return kv.TxnMeta{ID: txnID(txn), WriteTS: at(1)} }
+	arrive := func(txn int, letters ...int) *LockGuard {
+		g := &LockGuard{req: &Request{Txn: &kv.Txn{TxnMeta: meta(txn)}}}
+		for _, i := range letters {
+			g.req.Locks = append(g.req.Locks, LockSpan{keys.Span{Key: letter(i)}, kv.LockIntent})
+		}
+		lt.Scan(g)
+		return g
+	}
+	release := func(txn, i int) {
+		lt.UpdateLocks(&kv.LockUpdate{Span: keys.Span{Key: letter(i)}, Txn: meta(txn), Status: kv.Aborted})
+	}
+	lt.AcquireLock(letter(0), meta(3), kv.LockExclusive, kv.Unreplicated)
+	lt.AcquireLock(letter(1), meta(2), kv.LockShared, kv.Unreplicated)
+	earlier := arrive(1, 0, 1)
+	arrive(2, 1, 0)
+	release(3, 0)
+	lt.Scan(earlier)
+	if release(2, 1); earlier.Waiting().Kind != WaitNone {
+		t.Errorf("the earlier request waits:\n%s", &lt)
 	}
 }
