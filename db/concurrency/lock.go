@@ -1,6 +1,7 @@
 package concurrency
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -33,15 +34,15 @@ type place struct {
 	promotes bool // the transaction holds the key already
 }
 
-// before reports whether p is ahead of o in a queue.
-func (p *place) before(o *place) bool {
-	if p.promotes != o.promotes {
-		return p.promotes
+// compare returns a negative number if p is ahead of o in a queue, and a positive one if it is behind.
+func (p place) compare(o place) int {
+	switch {
+	case p.promotes == o.promotes:
+		return cmp.Or(cmp.Compare(p.guard.arrival, o.guard.arrival), cmp.Compare(p.guard.seq, o.guard.seq))
+	case p.promotes:
+		return -1
 	}
-	if p.guard.arrival != o.guard.arrival {
-		return p.guard.arrival < o.guard.arrival
-	}
-	return p.guard.seq < o.guard.seq
+	return 1
 }
 
 // holder is one transaction's locks on the key.
@@ -150,7 +151,7 @@ func (l *lock) enter(g *LockGuard, strength kv.LockStrength) int {
 	}
 	p := place{guard: g, strength: strength, promotes: l.holder(g.req.txnID()) != nil}
 	i := len(l.queue)
-	for i > 0 && p.before(&l.queue[i-1]) {
+	for i > 0 && p.compare(l.queue[i-1]) < 0 {
 		i--
 	}
 	l.queue = slices.Insert(l.queue, i, p)
@@ -158,21 +159,17 @@ func (l *lock) enter(g *LockGuard, strength kv.LockStrength) int {
 	return i
 }
 
-// endPromotions puts requests back into the order of arrival if their transactions no longer hold the key.
-// Their places would otherwise disagree with those at other keys, and could form a cycle without any lock.
+// endPromotions orders a request by its arrival unless its transaction holds the key. Precedence without
+// a lock would disagree with the order at other keys, and requests could wait for each other in a cycle.
 func (l *lock) endPromotions() {
-	end := 0
-	for end < len(l.queue) && l.queue[end].promotes {
-		end++
+	ended := false
+	for i := range l.queue {
+		if p := &l.queue[i]; p.promotes && l.holder(p.guard.req.txnID()) == nil {
+			p.promotes, ended = false, true
+		}
 	}
-	for i := end - 1; i >= 0; i-- {
-		if l.holder(l.queue[i].guard.req.txnID()) != nil {
-			continue
-		}
-		l.queue[i].promotes = false
-		for k := i; k+1 < len(l.queue) && l.queue[k+1].before(&l.queue[k]); k++ {
-			l.queue[k], l.queue[k+1] = l.queue[k+1], l.queue[k]
-		}
+	if ended {
+		slices.SortFunc(l.queue, place.compare)
 	}
 }
 

@@ -102,7 +102,7 @@ func (p *snapshots) finish(t env.Task, r *replica.Replica, key target) error {
 	return err
 }
 
-// isObsolete reports whether the sender no longer leads, or the receiver has left the range.
+// isObsolete reports whether the sender is not the leader, or the receiver is not a member of the range.
 func (k target) isObsolete() bool {
 	d, ok := k.from.Desc().Replica(k.to.StoreID)
 	return k.from.Gone() || !k.from.IsLeader() || !ok || d.ReplicaID != k.to.ReplicaID
