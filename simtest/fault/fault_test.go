@@ -2,6 +2,7 @@ package fault
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -141,6 +142,31 @@ func TestKindsKeepTheirSharesDuringAFault(t *testing.T) {
 	}
 	if !long || !named {
 		t.Errorf("drew the longest duration: %t; a name: %t", long, named)
+	}
+}
+
+// Shrinking removes steps, and with them the places that only those steps reach.
+func TestFaultKeepsItsPlaceWithoutTheOthers(t *testing.T) {
+	all := Layout{Model: layoutOf(3, 1).Model, SQL: true}
+	for _, name := range []string{"INSERT orders", "UPDATE accounts", "DELETE carts", "INSERT payments"} {
+		all.Places = append(all.Places, Place{Point: AfterCommit, Name: name})
+	}
+	chosen := map[string]bool{}
+	for seed := range 200 {
+		want := Survivable(all, LostCommitResponse).Example(seed)
+		chosen[want.Of] = true
+		for i, removed := range all.Places {
+			fewer := all
+			fewer.Places = slices.Delete(slices.Clone(all.Places), i, i+1)
+			if got := Survivable(fewer, LostCommitResponse).Example(seed); removed.Name != want.Of && got != want {
+				t.Fatalf("without %q, got %#v, want %#v", removed.Name, got, want)
+			}
+		}
+	}
+	for _, p := range all.Places {
+		if !chosen[p.Name] {
+			t.Errorf("no fault was aimed at %q", p.Name)
+		}
 	}
 }
 

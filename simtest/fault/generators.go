@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
 	"pgregory.net/rapid"
 )
 
@@ -189,7 +190,7 @@ func (l Layout) drawPlace(t *rapid.T, f Fault) Fault {
 	point := rapid.SampledFrom(points).Draw(t, "point")
 	nth := rapid.SampledFrom(visits).Draw(t, "visit")
 	// The range does not depend on the traffic, so that shrinking an earlier step shifts no later draw.
-	name := int(rapid.Byte().Draw(t, "name"))
+	name := rapid.Byte().Draw(t, "name")
 	places := slices.DeleteFunc(slices.Clone(l.Places), func(p Place) bool { return p.Point != point })
 	// A fault on nodes that waits in vain would keep the queued ones from starting.
 	unlikely := f.Kind.OnNodes() && point == BetweenRows && len(places) == 0 && len(l.Places) > 0
@@ -202,11 +203,18 @@ func (l Layout) drawPlace(t *rapid.T, f Fault) Fault {
 	// Half of the faults get a name. It lets them reach a rare statement among frequent ones, such as
 	// the polls of a job queue.
 	if name%2 == 1 && len(places) > 0 {
-		f.Of = places[name/2%len(places)].Name
+		f.Of = choosePlace(places, name).Name
 		nth = 1 + (nth-1)%namedVisits
 	}
 	if nth > 1 {
 		f.Nth = nth
 	}
 	return f
+}
+
+// choosePlace returns the place that a draw selects, by rendezvous hashing. An index would select
+// another place whenever shrinking removes the first visit of any place, and so keep needless steps.
+func choosePlace(places []Place, draw byte) Place {
+	rank := func(p Place) uint64 { return xxhash.Sum64(append([]byte{draw}, p.Name...)) }
+	return slices.MinFunc(places, func(a, b Place) int { return cmp.Compare(rank(a), rank(b)) })
 }
