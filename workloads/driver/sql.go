@@ -55,6 +55,7 @@ func SQLState(err error) string {
 
 const (
 	CodeForeignKey = "23503" // a foreign key is violated
+	codeUnique     = "23505" // a unique constraint is violated
 	codeInternal   = "XX000"
 )
 
@@ -153,9 +154,15 @@ func (b *Base) internal(op *history.Op, err error) {
 	}
 }
 
-// Complete records the outcome of a statement that commits by itself.
+// Complete records the outcome of a statement that commits by itself. A compare-and-set from nothing is
+// an INSERT, so a unique violation means that its condition is false.
 func (b *Base) Complete(c *Client, op *history.Op, commit Timestamp, err error) {
 	b.internal(op, err)
+	inserts := len(op.Actions) == 1 && op.Actions[0].F == history.CAS && op.Actions[0].Expect.IsAbsent()
+	if inserts && SQLState(err) == codeUnique && !errors.Is(err, ErrAmbiguous) {
+		c.Recorder.Complete(op, c.Now(), history.Fail, history.ConditionFailed, history.Timestamp{})
+		return
+	}
 	c.complete(op, history.Timestamp(commit), err)
 }
 
