@@ -91,6 +91,13 @@ func (all Remarks) Details() (texts []string) {
 	return texts
 }
 
+// Unwaived returns the remarks that make a run unknown.
+func (all Remarks) Unwaived(waived Waivers) Remarks {
+	return slices.DeleteFunc(slices.Clone(all), func(r Remark) bool {
+		return r.Kind != Unjudged || slices.Contains(waived, r.Name)
+	})
+}
+
 // UnjudgedCheck names the verdict that Settle adds.
 const UnjudgedCheck = "unjudged"
 
@@ -98,9 +105,7 @@ const UnjudgedCheck = "unjudged"
 // ones leave unjudged. It replaces the verdict that an earlier call has added.
 func Settle(verdicts []Verdict, further Remarks, waived Waivers) []Verdict {
 	verdicts = Unsettle(verdicts)
-	gaps := slices.DeleteFunc(slices.Clone(further.With(verdicts...)), func(r Remark) bool {
-		return r.Kind != Unjudged || slices.Contains(waived, r.Name)
-	})
+	gaps := further.With(verdicts...).Unwaived(waived)
 	if len(gaps) == 0 {
 		return verdicts
 	}

@@ -159,3 +159,16 @@ func failedChecks(o *stepper.Outcome) error {
 	}
 	return errors.New(strings.ReplaceAll(strings.TrimSpace(b.String()), "with -accept, or in [races]", "in Config.AcceptRaces"))
 }
+
+// leftUnjudged returns an error that lists what the checks have left unjudged, or nil. o may be nil.
+func leftUnjudged(o *stepper.Outcome) error {
+	if o == nil || len(o.Unjudged) == 0 {
+		return nil
+	}
+	var b strings.Builder
+	for _, r := range o.Unjudged {
+		fmt.Fprintf(&b, "\n  topic %q: %s", r.Name, r.Text)
+	}
+	return fmt.Errorf("no check failed, but something was left unjudged:%s\n"+
+		"If a race is harmless, match its name in Config.AcceptRaces. To rely on your own assertions instead, add the topic to Config.Waive", &b)
+}

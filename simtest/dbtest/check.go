@@ -22,6 +22,7 @@ import (
 //
 // When the property returns, all faults heal and the simulator's checks judge the case. The smallest
 // failing case is stored as a run for "simulate view". Check also fails if no case has tested anything.
+// If a case leaves something unjudged, the search continues, and Check fails at its end.
 //
 // Unless the test is parallel, each case seeds crypto/rand and math/rand for the whole process.
 func Check(t *testing.T, cfg Config, property func(t *rapid.T, c *Cluster)) {
@@ -73,12 +74,14 @@ type suite struct {
 	skipped      bool
 	current      *testCase
 	failed       *testCase // the last that failed: rapid ends with the smallest
-	failure      string    // its message
+	failure      string    // its message, or empty if the case is only unjudged
+	unjudged     *testCase // the case with the fewest statements that has left something unjudged
 	cause        string    // identifies the first failure, if its stack in rapid does not
 	unrepeatable string    // how the repetition of the first failure differed
 }
 
-// run calls body under a monitor, and reports the result.
+// run calls body under a monitor, and reports the result. An unjudged case counts only if nothing has
+// failed, because a later case may show the harm of a possible race.
 func (s *suite) run(body func()) {
 	t := s.t
 	t.Helper()
@@ -102,6 +105,8 @@ func (s *suite) run(body func()) {
 	} else if returned && s.err == nil && !s.skipped {
 		if err := s.coverage.check(); err != nil {
 			s.err = fmt.Errorf("%w\n%s", err, &s.coverage)
+		} else if x := s.unjudged; x != nil {
+			s.err, s.failed, s.failure = leftUnjudged(x.driver.outcome), x, ""
 		}
 	}
 	if s.err != nil {
@@ -244,11 +249,14 @@ func (s *suite) runCase(test func(*testing.T, *Cluster)) {
 	}
 }
 
-// observe counts what a judged case has tested.
+// observe counts what a judged case has tested, and records whether it has left something unjudged.
 func (s *suite) observe(x *testCase) {
 	o, faults := x.driver.outcome, &x.driver.faults
 	summary := Summary{Trace: o.Hash, Statements: int(o.Statements), Faults: x.markMet()}
 	s.coverage.add(o, faults)
+	if len(o.Unjudged) > 0 && (s.unjudged == nil || o.Statements < s.unjudged.driver.outcome.Statements) {
+		s.unjudged = x
+	}
 	if s.cfg.Observe != nil {
 		s.cfg.Observe(summary)
 	}

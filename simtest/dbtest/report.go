@@ -86,7 +86,7 @@ func (x *testCase) writeRecording(q run.Request) error {
 	)
 }
 
-// writeReport replays the recording, and writes its report with the test's failure as a verdict.
+// writeReport replays the recording, and writes its report. A failure that is not empty becomes a verdict.
 func (x *testCase) writeReport(q run.Request, failure string) error {
 	setup, _, err := runner.Scenarios{}.Prepare(q)
 	if err != nil {
@@ -100,8 +100,9 @@ func (x *testCase) writeReport(q run.Request, failure string) error {
 	if o.Hash != recorded.Hash {
 		return fmt.Errorf("%s replays with the trace %016x instead of %016x, which is a bug of the simulator", q.Scenario, o.Hash, recorded.Hash)
 	}
-	summary, _, _ := strings.Cut(failure, "\n")
-	o.Verdicts = append(o.Verdicts, checker.Verdict{Check: "test", Valid: checker.Violation, Summary: summary, Details: []string{failure + "\n" + recorded.Suspects}})
+	if summary, _, _ := strings.Cut(failure, "\n"); failure != "" {
+		o.Verdicts = append(o.Verdicts, checker.Verdict{Check: "test", Valid: checker.Violation, Summary: summary, Details: []string{failure + "\n" + recorded.Suspects}})
+	}
 	if result := harness.Conclude(q, o, 0); result.Unwritten != "" {
 		return errors.New(result.Unwritten)
 	}

@@ -46,7 +46,7 @@ func runSetup(t *testing.T, m *bubble.Monitor, cfg Config) initialState {
 	if panicked != nil {
 		panic(panicked)
 	}
-	if err := cmp.Or(x.driver.stuck, err, failedChecks(x.driver.outcome), x.leak, state.err); err != nil {
+	if err := cmp.Or(x.driver.stuck, err, failedChecks(x.driver.outcome), x.leak, state.err, leftUnjudged(x.driver.outcome)); err != nil {
 		return initialState{err: fmt.Errorf("Config.Setup: %w", err)}
 	}
 	state.epoch = setupEpoch.Add(x.driver.outcome.End).Truncate(time.Hour).Add(2 * time.Hour)

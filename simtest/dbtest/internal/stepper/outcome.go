@@ -20,6 +20,8 @@ type Outcome struct {
 	Hash        uint64
 	End         time.Duration
 	Inputs      []outside.Input
+	// Unjudged has the remarks that make the run unknown. Verdicts has no entry for them.
+	Unjudged checker.Remarks
 	// Statements, Commits and RowCommits are as in inject.Traffic.
 	Statements, Commits, RowCommits int64
 	// Effects has the time of each fault that had an effect, by its position among the inputs' faults.
@@ -45,7 +47,8 @@ func (s *session) outcome(r *scenarios.Result, err error) *Outcome {
 	if search := r.RaceSearch().Search; search != nil {
 		r.Verdicts = append(r.Verdicts, search.JudgeLostUpdates())
 	}
-	o := &Outcome{Verdicts: r.Verdicts, Caveats: slices.Concat(r.Remarks().Warnings(r.Scenario.Waive), r.Remarks().Details()), Hash: r.Hash, End: time.Duration(r.End), Inputs: s.recorded, Effects: map[int]Span{}}
+	o := &Outcome{Verdicts: checker.Unsettle(r.Verdicts), Caveats: slices.Concat(r.Remarks().Warnings(r.Scenario.Waive), r.Remarks().Details()), Hash: r.Hash, End: time.Duration(r.End), Inputs: s.recorded, Effects: map[int]Span{}}
+	o.Unjudged = r.Remarks().Unwaived(r.Scenario.Waive)
 	o.Obligations = r.Outcome().Obligations()
 	if t := s.traffic; t != nil {
 		o.Statements, o.Commits, o.RowCommits = t.Statements, t.Commits, t.RowCommits
