@@ -11,6 +11,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"simulacrum/db/codec"
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/rpc"
@@ -31,6 +32,7 @@ import (
 //	lose request M | lose answer M | crash after M befalls the next batch with that method
 //	lose answers M                                 so of all, until release
 //	hold M | release                               such batches wait where they are sent
+//	copy M | deliver                               keeps the next such batch; sends it again from n4
 //	crash n | start n | cut n n | heal | clock n D | transfer rN n | gc rN MS
 //	move rN n                                      a transfer that is tried once, and may fail
 //	ahead rN                                       closes a range ahead of the present
@@ -78,6 +80,8 @@ type dialogue struct {
 	lasts   map[string]bool             // by method: the plan is for all such batches
 	holds   map[string]bool             // by method
 	asked   map[*kv.BatchRequest]string // what was said of those that are under way
+	toCopy  string                      // the method of the next batch to copy
+	copied  []byte
 	cuts    []network.Effect
 	moments map[string]string // what timestamps are printed as
 	taken   map[string]int
@@ -141,6 +145,9 @@ func (d *dialogue) sends(from, to kv.NodeID, ba *kv.BatchRequest) mishap {
 	what := noMishap
 	for _, q := range ba.Requests {
 		m := q.Method().String()
+		if m == d.toCopy {
+			d.toCopy, d.copied = "", ba.Encode(nil)
+		}
 		if what == noMishap && d.plan[m] != noMishap {
 			if what = d.plan[m]; !d.lasts[m] {
 				delete(d.plan, m)
@@ -276,6 +283,15 @@ func (d *dialogue) command(f []string) {
 	case "lose":
 		d.plan[f[2]] = map[string]mishap{"request": loseRequest, "answer": loseAnswer, "answers": loseAnswer}[f[1]]
 		d.lasts[f[2]] = f[1] == "answers"
+	case "copy":
+		d.toCopy = f[1]
+	case "deliver":
+		d.step(w.node(4), "copy", false, func(t env.Task) (string, error) {
+			if br := w.node(4).server.router.Send(t, kv.DecodeBatchRequest(codec.NewReader(d.copied))); br.Err != nil {
+				return "", br.Err
+			}
+			return "ok", nil
+		})
 	case "hold":
 		d.holds[strings.Join(f[1:], " ")] = true // a method, or pushes of one transaction
 	case "release":
