@@ -98,9 +98,10 @@ func TestLargeProposalIsNotStarved(t *testing.T) {
 	}
 }
 
-// A leader that has called its successor serves no more. If the successor stops, the range must not wait for it.
+// A leader that has called its successor serves no more. If the successor stops, the range must not wait for it
+// longer than for a dead leader, even if the election time-out is longer.
 func TestRangeOutlivesItsSuccessor(t *testing.T) {
-	r := newRules(t, 3, nil)
+	r := newRules(t, 3, map[string]int64{"raft.tick": int64(300 * time.Millisecond), "raft.election.ticks": 20})
 	target, calls := r.follower(), r.lose(raftpb.MsgTimeoutNow)
 	r.run(100 * time.Millisecond)
 	r.ok(nil, &kv.TransferLeaseRequest{Key: key("a"), Target: kv.StoreID(target.id)})
