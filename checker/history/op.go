@@ -207,6 +207,9 @@ type Op struct {
 	// Interactive marks a transaction that sends its requests one by one. Only driver.Transact sets it.
 	// Consistency checks ignore it, and history files do not store it.
 	Interactive bool
+	// GaveWayUntil is when a transaction of low priority began its last retry, or 0. Any other transaction may
+	// abort such a one, however often. Consistency checks ignore it, and history files do not store it.
+	GaveWayUntil int64
 	// Breaks are the times in its last attempt at which the client waited for nothing, in order. Consistency
 	// checks ignore them.
 	Breaks []Break

@@ -46,6 +46,9 @@ func (b *Base) Transact(t env.Task, c *Client, o TxnOptions, fn func(x *Transact
 	o.CommitWait = o.CommitWait || b.Txn.CommitWait
 	res, err := c.txns().Txn(t, o, func(tx Tx) error {
 		x.begin(tx)
+		if o.Priority == LowPriority && x.attempts > 1 {
+			x.Op.GaveWayUntil = c.Now()
+		}
 		err := fn(x)
 		x.quit = errors.Is(err, ErrRollback)
 		return err

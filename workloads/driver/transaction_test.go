@@ -48,3 +48,22 @@ func TestOnlyPausesOfRetriesAreReported(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyRetriesOfLowPriorityGiveWay(t *testing.T) {
+	for _, test := range []struct {
+		priority Priority
+		attempts int
+		want     int64
+	}{{LowPriority, 1, 0}, {LowPriority, 3, 30}, {NormalPriority, 3, 0}, {HighPriority, 3, 0}} {
+		now := int64(10)
+		c := newTestClient(&retryingEndpoint{attempts: test.attempts}, func() int64 { return now })
+		base := NewBase("test", Params{})
+		op := base.Transact(nil, c, TxnOptions{Priority: test.priority}, func(*Transaction) error {
+			now += 10
+			return nil
+		}).Op
+		if op.GaveWayUntil != test.want {
+			t.Errorf("%+v: gave way until %d", test, op.GaveWayUntil)
+		}
+	}
+}

@@ -201,3 +201,29 @@ func TestPausesExcuseNoStarvation(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyRetriesOfLowPriorityMayStarve(t *testing.T) {
+	allWait := func(_ string, at time.Duration) time.Duration { return slowAtN2(50*second, Forever)("n2", at) }
+	for _, c := range []struct {
+		name      string
+		takes     latency
+		lastRetry time.Duration
+		isLate    bool
+	}{
+		{"no retry", slowAtN2(50*second, Forever), 0, true},
+		{"retries", slowAtN2(50*second, Forever), 69 * second, false},
+		{"the last attempt hangs", slowAtN2(50*second, Forever), 25 * second, true},
+		{"all clients retry", allWait, 69 * second, true},
+	} {
+		m, h := newModel(), writesOfA(c.takes)
+		m.LostGateway, m.KeyOf = second, nil
+		for i := range h.Ops {
+			if op := &h.Ops[i]; time.Duration(op.Return-op.Call) > second {
+				op.GaveWayUntil = int64(c.lastRetry)
+			}
+		}
+		if late := m.Judge(h).Late; len(late) > 0 != c.isLate {
+			t.Errorf("%s: got the outages %v", c.name, late)
+		}
+	}
+}

@@ -61,6 +61,7 @@ type request struct {
 //
 // Without locks, each kind of request through each gateway has the bound of the timers. With locks, a request
 // may wait for others, so only all requests together have that bound, and each part of them must not starve.
+// A transaction of low priority may starve while others are served, so only its last attempt counts for a part.
 func (m *Model) units(h *history.History) (all []*Unit) {
 	requests, busy := m.requests(h)
 	whole, byPooling := m.totals(requests)
@@ -106,6 +107,8 @@ func (m *Model) units(h *history.History) (all []*Unit) {
 			if w.Length() == 0 && w.Ending != checker.Served {
 				continue
 			}
+			entire := *w
+			w.From = min(max(w.From, q.GaveWayUntil), w.To)
 			add("one client starves", byClient, shared, ofClient, nil, *w)
 			if m.OnlyStarvation {
 				continue
@@ -117,7 +120,7 @@ func (m *Model) units(h *history.History) (all []*Unit) {
 				add(ofAll, "requests"+through, Route{Gateway: q.Route.Gateway}, ofGateway, byPooling[q.Route.Gateway == AnyGateway], *w)
 			}
 			if hasLocks && q.Kind != history.SchemaChange { // which also waits for leases on descriptors, at each step
-				add(ofAll, "requests", shared, m.Bound()+2*whole.long, &whole, *w).answers = answers // each may wait for another, and then repeat its work
+				add(ofAll, "requests", shared, m.Bound()+2*whole.long, &whole, entire).answers = answers // each may wait for another, and then repeat its work
 			}
 		}
 		checker.WaitsForKeys(q.Op, q.waits, func(key string, w checker.Wait) {
