@@ -157,7 +157,7 @@ func (d *limitedDeletion) header(maxKeys, maxBytes int64) kv.Header {
 }
 
 func (d *limitedDeletion) send(h kv.Header, requests ...kv.Request) ([]kv.Response, *kv.Error) {
-	br := d.c.heart.Send(d.t, &kv.BatchRequest{Header: h, Requests: requests})
+	br := d.c.locker.Send(d.t, &kv.BatchRequest{Header: h, Requests: requests})
 	d.c.updateTxn(br.Txn)
 	d.readAt = d.readAt.Forward(br.Timestamp)
 	return br.Responses, br.Err

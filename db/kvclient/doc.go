@@ -36,8 +36,8 @@
 // over the Router, one object for each transaction (Txns makes them, for a kv.DB):
 //
 //	kv.TxnHandle --> coordinator     what may follow what; restarts; commit-wait; cleaning up
-//	                   heartbeater   chooses the anchor, keeps the record alive, notices aborts
 //	                   readLocker    locks the reads that keep a transaction from committing
+//	                   heartbeater   chooses the anchor, keeps the record alive, notices aborts
 //	                   sequencer     numbers writes, so that they can be told apart and ignored
 //	                   abortGuard    withholds responses if the transaction may have been aborted
 //	                   pipeliner     writes in flight and their proofs; the footprint of locks

@@ -230,34 +230,43 @@ func TestAbortsDoNotEndProtectionFromStarving(t *testing.T) {
 	})
 }
 
-func TestStarvingReadTakesNoLockWithoutAnAnchor(t *testing.T) {
-	w := sqltest.New(t, 1)
-	w.Do(func(task env.Task, _ env.Env, db *kv.DB) error {
-		put := func(key string) error {
-			return db.TxnWith(task, kv.TxnOptions{Priority: kv.MaxPriority}, func(other *kv.TxnHandle) error {
-				return other.Put(task, leafKey(key), []byte("y"))
+// After an abort, the first attempt already locks its read, although it has not written yet. That lock has an
+// anchor, so that others can push it, and the commit releases it.
+func TestStarvingReadLocksAtOnceAfterAnAbort(t *testing.T) {
+	for _, writes := range []bool{true, false} {
+		sqltest.New(t, 1).Do(func(task env.Task, e env.Env, db *kv.DB) error {
+			put := func(key string) error {
+				return db.TxnWith(task, kv.TxnOptions{Priority: kv.MaxPriority}, func(other *kv.TxnHandle) error {
+					return other.Put(task, leafKey(key), []byte("y"))
+				})
+			}
+			e.Go("writer", func(task env.Task) {
+				for task.Sleep(100*time.Millisecond) == nil {
+					_, _ = db.Put(task, leafKey("a"), []byte("x")) // it may time out at the lock
+				}
 			})
-		}
-		attempts := 0
-		err := db.Txn(task, func(tx *kv.TxnHandle) error {
-			attempts++
-			if _, err := tx.Get(task, leafKey("a")); err != nil || attempts == 5 {
-				return err
+			attempts := 0
+			err := db.Txn(task, func(tx *kv.TxnHandle) error {
+				attempts++
+				if _, err := tx.Get(task, leafKey("a")); err != nil {
+					return err
+				}
+				if attempts == 5 && !tx.Txn().IsLocking() {
+					t.Error("the read after the abort has no anchor")
+				}
+				if attempts == 4 {
+					return errors.Join(tx.Put(task, leafKey("b"), []byte("x")), put("b")) // aborts it
+				}
+				if err := task.Sleep(4 * time.Second); err != nil || attempts == 5 && !writes {
+					return err
+				}
+				return tx.Put(task, leafKey("b"), []byte("x"))
+			})
+			if attempts != 5 {
+				t.Errorf("writes %t: there were %d attempts, want 5", writes, attempts)
 			}
-			if err := tx.Put(task, leafKey("b"), []byte("x")); err != nil {
-				return err
-			}
-			if attempts == 4 {
-				return put("b") // aborts it
-			}
-			if err := errors.Join(put("a"), task.Sleep(4*time.Second)); err != nil {
-				return err
-			}
-			return tx.Put(task, leafKey("c"), []byte("x"))
+			_, putErr := db.Batch(task, kv.Header{LockTimeout: time.Second}, &kv.PutRequest{Key: leafKey("a"), Value: []byte("z")})
+			return errors.Join(err, putErr)
 		})
-		if attempts != 5 {
-			t.Errorf("there were %d attempts", attempts)
-		}
-		return errors.Join(err, put("a"))
-	})
+	}
 }
