@@ -208,8 +208,8 @@ func TestToolIgnoresNoKey(t *testing.T) {
 var (
 	// unstableText matches wall times, random file names, and the commands that repeat the flags.
 	unstableText = regexp.MustCompile(`(?m)simulated in .*|"wall_ns": ?\d+|\S*/simulate .*|sweep-\S+`)
-	// schedulingHelp matches the help of the flags that only decide when runs are made.
-	schedulingHelp = regexp.MustCompile(`at the same time|^wall time|in an order|only shard`)
+	// schedulingHelp matches the help of the flags that only decide when or whether runs are made.
+	schedulingHelp = regexp.MustCompile(`at the same time|^wall time|in an order|only shard|^start no more runs`)
 )
 
 func TestToolIgnoresNoFlag(t *testing.T) {
