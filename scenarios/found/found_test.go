@@ -1,6 +1,7 @@
 package found
 
 import (
+	"runtime"
 	"testing"
 	"time"
 
@@ -51,7 +52,9 @@ func TestKeptFailuresDoNotReturn(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r, err := recheck.Recheck(c, recheck.WallBudget(15*time.Minute), run.Request{Out: t.ArtifactDir()})
+			budget := recheck.WallBudget(15 * time.Minute)
+			budget.Jobs = runtime.GOMAXPROCS(0) // one job makes too few runs of first-range-moved
+			r, err := recheck.Recheck(c, budget, run.Request{Out: t.ArtifactDir()})
 			if err != nil {
 				t.Fatal(err)
 			}
