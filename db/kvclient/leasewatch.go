@@ -22,6 +22,9 @@ const (
 // example because its disk hangs. Its node still answers pings. A time-out would not do, since an
 // attempt may rightly wait for a lock for any time. So the watch sends a read to the other voters, and
 // acts only if one of them serves it. The read also makes a new Raft leader acquire the lease.
+//
+// Such a node loses all its leases at about the same time. So one attempt that has waited in vain casts
+// doubt on the whole node, or else a client would wait again at each of its ranges.
 type leaseWatch struct {
 	r           *Router
 	first, last *watchedAttempt // a list, oldest first
@@ -38,11 +41,13 @@ type watchedAttempt struct {
 	to         kv.NodeID
 	proxyTo    []kv.NodeID
 	began      time.Duration
+	doubted    bool // another attempt has waited in vain at the same node
 	superseded bool // a check has found another leaseholder
 	abandoned  bool
 }
 
-// transmit sends one attempt of o, and returns an error if the watch abandons it.
+// transmit sends one attempt of o, and returns an error if the watch abandons it. If the attempt is slow
+// and is not served, it casts doubt on the node.
 func (w *leaseWatch) transmit(o *op, e *entry, to kv.NodeID, ba *kv.BatchRequest, timeout time.Duration) (*kv.BatchResponse, error) {
 	r := w.r
 	if !r.cfg.WatchLeases || ba.Admin() { // an admin request may move the lease itself
@@ -54,6 +59,9 @@ func (w *leaseWatch) transmit(o *op, e *entry, to kv.NodeID, ba *kv.BatchRequest
 	defer w.remove(a) // a failing store unwinds its tasks
 	deadline := env.DeadlineBy(o.t, 0)
 	br, err := r.transmit(o.t, to, ba, timeout)
+	if w.isSlow(a) && (a.abandoned || err != nil || br.Err != nil && br.Err.Kind == kv.NotLeaseholder) {
+		w.doubtNode(to)
+	}
 	if !a.abandoned {
 		return br, err
 	}
@@ -64,6 +72,25 @@ func (w *leaseWatch) transmit(o *op, e *entry, to kv.NodeID, ba *kv.BatchRequest
 	return br, err
 }
 
+func (w *leaseWatch) isSlow(a *watchedAttempt) bool { return w.r.p.Mono()-a.began >= slowAttempt }
+
+// doubtNode has the attempts at n checked whatever their age, and sends later ones to another voter
+// first. If n still holds a lease, that costs one redirect.
+func (w *leaseWatch) doubtNode(n kv.NodeID) {
+	for a := w.first; a != nil; a = a.next {
+		a.doubted = a.doubted || a.to == n
+	}
+	for _, e := range w.r.cache.entries {
+		if holder, ok := e.desc.ReplicaByID(e.holder); !ok || holder.NodeID != n {
+			continue
+		}
+		replicas := e.desc.Replicas
+		if i := w.r.nearest(e, func(i int) bool { return replicas[i].Type.Votes() && replicas[i].NodeID != n }); i >= 0 {
+			e.holder = replicas[i].ReplicaID
+		}
+	}
+}
+
 func (w *leaseWatch) add(a *watchedAttempt) {
 	a.prev = w.last
 	if w.last == nil {
@@ -72,7 +99,7 @@ func (w *leaseWatch) add(a *watchedAttempt) {
 		w.last.next = a
 	}
 	w.last = a
-	w.arm()
+	w.arm(slowAttempt)
 }
 
 func (w *leaseWatch) remove(a *watchedAttempt) {
@@ -89,26 +116,21 @@ func (w *leaseWatch) remove(a *watchedAttempt) {
 	*a = watchedAttempt{}
 }
 
-// arm schedules the next check. All attempts share one timer, and an idle router has none.
-func (w *leaseWatch) arm() {
-	if w.armed || w.first == nil {
-		return
+// arm schedules a check unless one is scheduled. All attempts share one timer, and an idle router has none.
+func (w *leaseWatch) arm(wait time.Duration) {
+	if !w.armed {
+		w.armed = true
+		w.r.p.After(wait, "router: slow attempts", w.check)
 	}
-	w.armed = true
-	wait := w.first.began + slowAttempt - w.r.p.Mono()
-	if wait <= 0 {
-		wait = leaseCheckInterval
-	}
-	w.r.p.After(wait, "router: slow attempts", w.check)
 }
 
-// check looks for another leaseholder of each range that has a slow attempt.
+// check looks for another leaseholder of each range that has a slow or doubted attempt.
 func (w *leaseWatch) check() {
 	r := w.r
 	checked := map[kv.RangeID]bool{}
-	for a := w.first; a != nil && r.p.Mono()-a.began >= slowAttempt; a = a.next {
+	for a := w.first; a != nil; a = a.next {
 		desc, key := a.entry.desc, a.key
-		if checked[desc.RangeID] {
+		if !w.isSlow(a) && !a.doubted || checked[desc.RangeID] {
 			continue
 		}
 		checked[desc.RangeID] = true
@@ -119,7 +141,11 @@ func (w *leaseWatch) check() {
 		}
 	}
 	w.armed = false
-	w.arm()
+	if len(checked) > 0 {
+		w.arm(leaseCheckInterval)
+	} else if w.first != nil {
+		w.arm(w.first.began + slowAttempt - r.p.Mono())
+	}
 }
 
 // mayWaitAt reports whether the attempt was sent to a node, or may have been forwarded to it.

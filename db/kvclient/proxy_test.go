@@ -237,6 +237,51 @@ func TestRouterLeavesSilentReplica(t *testing.T) {
 	})
 }
 
+// A node that is slow to answer has lost the leases of two ranges. Only the first request waits for it
+// until its attempt is slow.
+func TestRouterWaitsOnceForFormerLeaseholder(t *testing.T) {
+	read := &kv.GetRequest{Key: keys.Key("k")}
+	otherRead, otherWrite := &kv.GetRequest{Key: keys.Key("a")}, &kv.IncrementRequest{Key: keys.Key("a"), By: 1}
+	start := func(t *testing.T, stall time.Duration) *linkedCluster {
+		c := newLinkedCluster(t)
+		c.mustIncrement("n4", time.Second)
+		c.send("n4", otherRead)
+		c.setHolder("a", 3)
+		c.setHolder("k", 3)
+		c.beforeServe = func(t env.Task, at kv.NodeID, _ *kv.BatchRequest) {
+			if at == 1 {
+				_, _ = new(env.Promise[int]).Wait(t, "stalled", stall)
+			}
+		}
+		return c
+	}
+	wantQuickWrite := func(t *testing.T, c *linkedCluster) {
+		t.Helper()
+		if got := c.send("n4", otherWrite); got.err != nil || got.writes != 1 || got.took > 20*time.Millisecond {
+			t.Errorf("%d writes in %s, error %v", got.writes, got.took, got.err)
+		}
+	}
+	t.Run("after an abandoned attempt", func(t *testing.T) {
+		c := start(t, time.Minute)
+		c.send("n4", read)
+		wantQuickWrite(t, c)
+	})
+	t.Run("after a late refusal", func(t *testing.T) {
+		c := start(t, slowAttempt+leaseCheckInterval/2)
+		c.mustIncrement("n4", slowAttempt+leaseCheckInterval)
+		wantQuickWrite(t, c)
+	})
+	t.Run("an attempt that was sent meanwhile", func(t *testing.T) {
+		c := start(t, time.Minute)
+		p := c.procs["n4"]
+		p.Go("first client", func(t env.Task) { p.router.Send(t, getBatch("k")) })
+		c.run(slowAttempt - 100*time.Millisecond)
+		if got := c.send("n4", otherRead); got.err != nil || got.took > 2*leaseCheckInterval {
+			t.Errorf("error %v after %s", got.err, got.took)
+		}
+	})
+}
+
 // The gateway's own store refuses at once, and calls to its silent peers fail at once. Another batch
 // may evict the range's descriptor meanwhile, which the refusal then puts back.
 func TestRouterPausesIfDescriptorIsUnchanged(t *testing.T) {
