@@ -136,7 +136,7 @@ func (q *TxnWaitQueue) forget(w *waitedFor) {
 // either. It returns nil if the push must be evaluated.
 func (q *TxnWaitQueue) Push(req *kv.PushTxnRequest) *PushWait {
 	w := q.find(req.Pushee.ID)
-	if w == nil || w.txn == nil || req.Force || req.Type == kv.PushTouch || req.Type == kv.PushSnapshot || outranks(req.Pusher, w.txn.Priority) {
+	if w == nil || w.txn == nil || req.Force || req.Type == kv.PushTouch || req.Type == kv.PushSnapshot || req.Pusher.Outranks(&w.txn.TxnMeta) {
 		return nil
 	}
 	if isVoidAbort(w.txn.Status, w.txn.TxnMeta, req.Pushee) {

@@ -52,13 +52,6 @@ type TxnMeta struct {
 	MixedLevels bool
 }
 
-// Bounds of priorities. One of MaxPriority is never pushed by lower ones, and one of
-// MinPriority is pushed by all higher ones, without a wait.
-const (
-	MinPriority int32 = 0
-	MaxPriority int32 = 1<<31 - 1
-)
-
 // TxnStatus is the state of a transaction's record.
 type TxnStatus uint8
 

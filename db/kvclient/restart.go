@@ -5,17 +5,20 @@ import (
 	"simulacrum/sim/env"
 )
 
-// prepare sets up the next attempt after a retryable error. An aborted transaction gets a new ID and a
-// higher priority. Any other keeps its locks, and moves to the next epoch at a timestamp above the conflict.
+// prepare sets up the next attempt after a retryable error. An aborted transaction gets a new ID. Any
+// other keeps its locks, and moves to the next epoch at a timestamp above the conflict.
 func (c *coordinator) prepare(err *kv.Error) {
 	c.sent = false
+	c.failedAttempts++
+	priority := c.nextPriority()
 	if err.Kind == kv.TransactionAborted || c.txn.Status == kv.Aborted {
 		c.s.p.Probe(ProbeTxnAborted)
 		c.s.metrics.Aborts++
 		c.cleanUp()
 		old := c.txn
 		c.locker.earlierEpochs = c.locker.conflicts(old)
-		c.txn = c.s.begin(old.Name, priorityAfterAbort(old.Priority), old.CommitWait)
+		c.txn = c.s.begin(old.Name, priority, old.CommitWait)
+		c.txn.Priority = priority // begin draws one instead of MinPriority
 		c.txn.Isolation, c.txn.MixedLevels, c.txn.DeadlockTimeout = old.Isolation, old.MixedLevels, old.DeadlockTimeout
 		c.restarted(true)
 		return
@@ -25,22 +28,17 @@ func (c *coordinator) prepare(err *kv.Error) {
 	if c.attempts != nil {
 		c.attempts.Conflicted(c.txn, c.txn.WriteTS.Forward(retryAt(err)), err)
 	}
-	priority := c.txn.Priority
-	if d := err.Detail; err.Kind == kv.TransactionPush && d != nil && d.Pushee != nil {
-		priority = max(priority, d.Pushee.Priority-1)
-	}
 	c.txn.Restart(priority, retryAt(err))
 	c.restarted(false)
 }
 
-// priorityAfterAbort returns a priority that is far nearer to the highest of its class. Deadlocks abort the
-// lower priority, so a transaction that has drawn a low one would otherwise lose each of them.
-func priorityAfterAbort(p int32) int32 {
-	const highest = kv.MaxPriority - 1
-	if p == kv.MinPriority || p == kv.MaxPriority {
-		return p
+// nextPriority returns the priority of the next attempt. Once its optimistic attempts have failed, a
+// transaction is ranked by its age. MinPriority is never raised, since it promises that others do not wait.
+func (c *coordinator) nextPriority() int32 {
+	if c.failedAttempts < optimisticAttempts || c.txn.Priority == kv.MinPriority {
+		return c.txn.Priority
 	}
-	return highest - (highest-p)/4
+	return max(c.txn.Priority, kv.SeniorPriority(c.began))
 }
 
 func (c *coordinator) restarted(newID bool) {

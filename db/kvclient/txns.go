@@ -57,7 +57,7 @@ func (s *Txns) Begin(_ env.Task, o kv.TxnOptions) (kv.TxnSender, *kv.Error) {
 func (s *Txns) begin(name string, priority int32, commitWait bool) *kv.Txn {
 	now := s.clock.Now()
 	if priority == 0 {
-		priority = 1 + s.rand.Int32N(kv.MaxPriority-1)
+		priority = 1 + s.rand.Int32N(kv.MaxDrawnPriority)
 	}
 	txn := kv.NewTxn(kv.NewTxnID(s.rand.Uint32(), s.gateway, now), name, priority, now, now.Add(s.clock.MaxOffset()))
 	txn.CommitWait = commitWait

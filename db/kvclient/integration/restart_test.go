@@ -178,26 +178,6 @@ func TestStarvingTransactionWinsAgainstInserts(t *testing.T) {
 	})
 }
 
-// With the same priority, the next attempt would lose the same deadlocks.
-func TestAbortRaisesPriorityWithinItsClass(t *testing.T) {
-	sqltest.New(t, 1).Do(func(task env.Task, _ env.Env, db *kv.DB) error {
-		var priorities []int32
-		err := db.TxnWith(task, kv.TxnOptions{Priority: 1}, func(tx *kv.TxnHandle) error {
-			priorities = append(priorities, tx.Txn().Priority)
-			if err := tx.Put(task, leafKey("a"), []byte("x")); err != nil || len(priorities) > 1 {
-				return err
-			}
-			return db.TxnWith(task, kv.TxnOptions{Priority: kv.MaxPriority}, func(winner *kv.TxnHandle) error {
-				return winner.Put(task, leafKey("a"), []byte("y"))
-			})
-		})
-		if len(priorities) != 2 || priorities[1] <= kv.MaxPriority/2 || priorities[1] == kv.MaxPriority {
-			t.Errorf("the attempts have the priorities %d", priorities)
-		}
-		return err
-	})
-}
-
 // Each attempt outlasts closed.lag, so only one that locks its read can commit. Every second one is aborted.
 func TestAbortsDoNotEndProtectionFromStarving(t *testing.T) {
 	sqltest.New(t, 1).Do(func(task env.Task, e env.Env, db *kv.DB) error {
