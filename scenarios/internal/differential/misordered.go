@@ -12,18 +12,16 @@ import (
 
 const tsvectorOID, tsqueryOID = 3614, 3615
 
-// misorderedColumns names the columns in which a response has shown a value that sorts otherwise than in
-// PostgreSQL: an hstore, a tsvector or a tsquery. A comparison of such a column selects other rows.
+// misorderedColumns names the columns whose values sort otherwise than in PostgreSQL, because a response
+// has shown them to be of the type hstore, tsvector or tsquery. A comparison of such a column selects other rows.
 type misorderedColumns []string
 
-// add adds the columns of a response that have such a value.
+// add adds such columns of a response. An hstore has no fixed OID, so only its values reveal it.
 func (m *misorderedColumns) add(r *wire.Response) {
 	for i, name := range r.Columns {
 		isTextSearch := i < len(r.OIDs) && (r.OIDs[i] == tsvectorOID || r.OIDs[i] == tsqueryOID)
-		misordered := func(row [][]byte) bool {
-			return i < len(row) && row[i] != nil && (isTextSearch || bytes.Contains(row[i], []byte(`"=>`)))
-		}
-		if !slices.Contains(*m, name) && slices.ContainsFunc(r.Rows, misordered) {
+		hasHstore := func(row [][]byte) bool { return i < len(row) && bytes.Contains(row[i], []byte(`"=>`)) }
+		if !slices.Contains(*m, name) && (isTextSearch || slices.ContainsFunc(r.Rows, hasHstore)) {
 			*m = append(*m, name)
 		}
 	}

@@ -252,6 +252,17 @@ func TestMisorderedColumns(t *testing.T) {
 	wantMismatches(t, ref, e, 1)
 }
 
+// The order of a tsvector differs even if no response has had one of its values.
+func TestMisorderedColumnOfEmptyResult(t *testing.T) {
+	ref := startPostgres(t)
+	setup := []string{"CREATE TABLE d (k int PRIMARY KEY, w tsvector)", "TABLE d", "INSERT INTO d VALUES (1, 'cat'), (2, 'a b c')"}
+	wantMismatches(t, ref, recordScript(t, append(setup, "UPDATE d SET k = 5 WHERE w > 'b'")...), 0)
+
+	e := recordScript(t, append(setup, "UPDATE d SET k = 5 WHERE k = 2")...)
+	e.Steps[len(e.Steps)-1].Got.Tag = "UPDATE 2"
+	wantMismatches(t, ref, e, 1)
+}
+
 // testWrongResponses checks that no entry of differences.toml hides an ordinary bug.
 func testWrongResponses(t *testing.T, ref *differential.Reference) {
 	loseRow := func(r *wire.Response) { r.Rows = r.Rows[1:] }
