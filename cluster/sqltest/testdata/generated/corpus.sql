@@ -164,6 +164,21 @@ SELECT generate_series(1, e) AS i FROM grouped GROUP BY k ORDER BY 1
 SELECT 1 ORDER BY PRIMARY KEY grouped
   != error 42703
 
+-- It determines only the columns of its own table in FROM.
+SELECT k, x.a FROM grouped x JOIN grouped y USING (k) GROUP BY k ORDER BY k
+  => k|a: 1|2; 2|1
+SELECT k, a FROM (SELECT x.k, y.a FROM grouped x, grouped y) s GROUP BY k
+  => error 42803
+SELECT k, a2 FROM (grouped x CROSS JOIN grouped y) j (k, a, b, c, d, e, k2, a2) GROUP BY k
+  => error 42803
+CREATE VIEW all_grouped AS SELECT * FROM grouped
+SELECT k, a FROM all_grouped GROUP BY k
+  => error 42803
+CREATE VIEW grouped_by_key AS SELECT k, a FROM grouped GROUP BY k
+ALTER TABLE grouped RENAME a TO renamed
+SELECT * FROM grouped_by_key ORDER BY k
+  => k|a: 1|2; 2|1
+
 -- A sum of floats keeps the sign of zero, and reports an overflow.
 CREATE TABLE floats (k int, x float8)
 INSERT INTO floats VALUES (1, '-0'), (2, 1e308), (2, 1e308), (3, 'Infinity'), (3, 1)

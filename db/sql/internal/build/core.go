@@ -302,23 +302,19 @@ func (c *core) ungrouped(id scalar.Col) {
 	}
 }
 
-// dependent tells whether a column's table has its whole primary key among the keys, which determine the column then. It becomes a key as well,
-// since that changes no group.
+// dependent reports whether the keys determine a column, because they include the primary key of its table
+// in FROM. It then makes the column a key too, which changes no group. As in PostgreSQL, a view or a
+// subquery has no primary key.
 func (c *core) dependent(id scalar.Col) bool {
-	m := c.b.m.Col(id)
-	if m.Table == nil || len(m.Table.Indexes) == 0 || c.groups != nil {
+	at := slices.IndexFunc(c.s.cols, func(x column) bool { return x.id == id && x.reference != 0 })
+	t := c.b.m.Col(id).Table
+	if at < 0 || t == nil || len(t.Indexes) == 0 || c.groups != nil {
 		return false
 	}
-	var table string
-	for _, x := range c.s.cols {
-		if x.id == id {
-			table = x.table
-		}
-	}
-	for _, ic := range m.Table.Indexes[0].Columns {
-		if !slices.ContainsFunc(c.keys, func(k groupKey) bool {
-			km := c.b.m.Col(k.col)
-			return km.Table == m.Table && km.Column == ic.Column && slices.ContainsFunc(c.s.cols, func(x column) bool { return x.id == k.col && x.table == table })
+	for _, ic := range t.Indexes[0].Columns {
+		if !slices.ContainsFunc(c.s.cols, func(x column) bool {
+			return x.reference == c.s.cols[at].reference && c.b.m.Col(x.id).Column == ic.Column &&
+				slices.ContainsFunc(c.keys, func(k groupKey) bool { return k.col == x.id })
 		}) {
 			return false
 		}

@@ -140,7 +140,7 @@ func (b *Builder) separateColumns(q *query) *query {
 	return out
 }
 
-// tableRef builds a table, view or name of WITH.
+// tableRef builds a table, a view or a name of WITH. Only the columns of a table form a reference.
 func (b *Builder) tableRef(e *tree.TableRef, clauses []*tree.Locking) *query {
 	switch {
 	case e.AsOf == nil || e.AsOf == b.asOf:
@@ -167,7 +167,7 @@ func (b *Builder) tableRef(e *tree.TableRef, clauses []*tree.Locking) *query {
 		want |= catalog.Update
 	}
 	if b.uses != nil {
-		return b.trackedRef(t, e)
+		return b.trackedRef(t, e).asReference()
 	}
 	access := b.authorize(t, want, e.Position())
 	if b.err != nil {
@@ -182,7 +182,7 @@ func (b *Builder) tableRef(e *tree.TableRef, clauses []*tree.Locking) *query {
 	} else if t.View != nil && t.View.Unpopulated && e.Name.ID == 0 {
 		read = b.unpopulatedRef
 	}
-	q := b.setOrigins(access.guard(read(t, e, clauses)), t)
+	q := b.setOrigins(access.guard(read(t, e, clauses)), t).asReference()
 	q.rel = b.rowSecurity(t).filter(q.rel, want, q.cols, b.locks)
 	if known := b.knownColumns(t); known != 0 {
 		q.cols = slices.DeleteFunc(q.cols, func(c column) bool { return b.m.Col(c.id).Column >= known })

@@ -31,6 +31,9 @@ type column struct {
 	padded  bool
 	witness scalar.Col
 	origin  Origin
+	// reference is the same for all columns of one table in FROM: the ID of its first column. It is 0 for
+	// the columns of views, subqueries and functions.
+	reference scalar.Col
 	// onRead, if set, is called for each use of the column. See RelationUse.Readers.
 	onRead func(by tree.Node)
 }
@@ -42,6 +45,14 @@ type query struct {
 	order []plan.Order // that its rows are asked to come in
 	// late are volatile results that rel does not compute yet: limit adds them.
 	late []memo.Item
+}
+
+// asReference marks the columns of q as those of one table in FROM, and returns q.
+func (q *query) asReference() *query {
+	for i := range q.cols {
+		q.cols[i].reference = q.cols[0].id
+	}
+	return q
 }
 
 // scope is where names are looked up.
