@@ -153,7 +153,8 @@ func canUndo(step Step) bool {
 	case *tree.Prepare, *tree.Deallocate, *tree.Fetch, *tree.CloseCursor, *tree.CreateDatabase, *tree.Vacuum, *tree.Reindex, *tree.Discard, *tree.DeclareCursor, *tree.Lock, *tree.SetConstraints:
 		return false
 	}
-	if usesAdvisoryLocks(step.Statement) { // a rollback leaves those of the session as they are
+	// A rollback restores neither the session's advisory locks nor the descriptors of large objects.
+	if usesAdvisoryLocks(step.Statement) || step.Mentions("lo_close", "lo_lseek", "lo_lseek64", "loread", "lowrite") {
 		return false
 	}
 	return !step.ControlsTransaction() && !mayCommitInParts(step.Statement) && !step.Mentions("database") && !sqlclient.HasClass(step.Got.Code, "25", "2D")

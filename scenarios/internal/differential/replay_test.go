@@ -263,6 +263,12 @@ func TestMisorderedColumnOfEmptyResult(t *testing.T) {
 	wantMismatches(t, ref, e, 1)
 }
 
+// Only PostgreSQL accepts the first call of lo_close, and no rollback opens the descriptor again.
+func TestReplayEndsIfOnlyReferenceClosesLargeObject(t *testing.T) {
+	e := recordScript(t, "SELECT lo_create(4711)", "BEGIN", "SELECT lo_open(4711, 262144)", "SELECT lo_close(VARIADIC 0)", "SELECT lo_close(0)", "COMMIT")
+	wantMismatches(t, startPostgres(t), e, 0)
+}
+
 // testWrongResponses checks that no entry of differences.toml hides an ordinary bug.
 func testWrongResponses(t *testing.T, ref *differential.Reference) {
 	loseRow := func(r *wire.Response) { r.Rows = r.Rows[1:] }
