@@ -73,11 +73,14 @@ func newQueries(b *driver.Base) *random { return &random{Base: b, regionalPercen
 type claim struct {
 	holder *driver.Client
 	until  int64
+	// former has handed the task over, and cannot take it before formerUntil.
+	former      *driver.Client
+	formerUntil int64
 }
 
-// take reports whether c holds the claim now.
+// take reports whether c holds the claim now. It takes or extends the claim if it can.
 func (l *claim) take(c *driver.Client, d time.Duration) bool {
-	if l.holder != nil && l.holder != c && c.Now() < l.until {
+	if l.holder != nil && l.holder != c && c.Now() < l.until || l.former == c && c.Now() < l.formerUntil {
 		return false
 	}
 	l.holder, l.until = c, c.Now()+int64(d)
@@ -88,6 +91,12 @@ func (l *claim) release(c *driver.Client) {
 	if l.holder == c {
 		l.holder = nil
 	}
+}
+
+// handOver releases the claim, and keeps c from taking it again for a while.
+func (l *claim) handOver(c *driver.Client, d time.Duration) {
+	l.release(c)
+	l.former, l.formerUntil = c, c.Now()+int64(d)
 }
 
 // busyComparisons is the number of comparisons after which the clients slow down. Knobs can make a

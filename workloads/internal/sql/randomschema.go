@@ -187,6 +187,11 @@ func (w *random) buildStep(t env.Task, c *driver.Client) error {
 		return err
 	}
 	code := statementCode(err)
+	if err != nil && code == "" {
+		// Between regions, many steps can rightly need more than the time-out. A client that did nothing
+		// else would seem to starve.
+		w.builder.handOver(c, time.Duration(c.Now()-op.Call))
+	}
 	s.uncertain = wasUncertain || err != nil && code == ""
 	creates := strings.HasPrefix(step[0], "CREATE") && !strings.HasPrefix(step[0], "CREATE STATISTICS")
 	switch {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
@@ -60,6 +61,32 @@ func TestSetupSplitsTransactionThatTimesOut(t *testing.T) {
 	})
 	if timeouts == 0 || !slices.Equal(committed, schema) {
 		t.Errorf("committed %q after %d timeouts, want %q after at least one", committed, timeouts, schema)
+	}
+}
+
+func TestBuilderHandsOverAfterTimeout(t *testing.T) {
+	const timeout = int64(8 * time.Second)
+	var now int64
+	w := newQueries(driver.NewBase("queries", driver.Params{}))
+	w.next = &generatedSchema{pending: [][]string{{"INSERT INTO t VALUES (1)"}}}
+	slow := execFunc{exec: func(string) error {
+		now += timeout
+		return fmt.Errorf("%w: deadline exceeded", driver.ErrAmbiguous)
+	}}
+	first := &driver.Client{KV: slow, Recorder: history.NewRecorder(), Now: func() int64 { return now }}
+	second := &driver.Client{Now: first.Now}
+	if !w.builder.take(first, buildClaim) || w.buildStep(nil, first) == nil {
+		t.Fatal("the first step has not timed out")
+	}
+	if w.builder.take(first, buildClaim) {
+		t.Error("the same client goes on at once")
+	}
+	if !w.builder.take(second, buildClaim) {
+		t.Error("no other client can take over")
+	}
+	w.builder.release(second)
+	if now += timeout; !w.builder.take(first, buildClaim) {
+		t.Error("a sole client could never finish the schema")
 	}
 }
 
