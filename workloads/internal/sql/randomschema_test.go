@@ -79,7 +79,7 @@ func TestBuilderHandsOverAfterTimeout(t *testing.T) {
 		t.Fatal("the first step has not timed out")
 	}
 	if w.builder.take(first, buildClaim) {
-		t.Error("the same client goes on at once")
+		t.Error("the same client continues at once")
 	}
 	if !w.builder.take(second, buildClaim) {
 		t.Error("no other client can take over")
