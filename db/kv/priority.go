@@ -24,7 +24,7 @@ func SeniorPriority(began hlc.Timestamp) int32 {
 
 // Outranks reports whether m pushes a live transaction without waiting for it. MaxPriority outranks all
 // others, and all others outrank MinPriority. A starving transaction outranks those that are younger, as in
-// the wound-wait scheme, so the oldest one gets through.
+// the wound-wait scheme, unless either has MixedLevels.
 func (m *TxnMeta) Outranks(other *TxnMeta) bool {
 	switch {
 	case m.ID == TxnID{} || m.Priority <= other.Priority:

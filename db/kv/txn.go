@@ -39,7 +39,7 @@ type TxnMeta struct {
 	// MinTS is when the anchor was chosen, and before that when the transaction began. No
 	// record may be created once a marker at or above it stands. It may be above WriteTS.
 	MinTS hlc.Timestamp
-	// Priority decides who is aborted when two wait for each other; ties by ID.
+	// Priority decides who wins a deadlock, with ties broken by ID, and who need not wait (see Outranks).
 	Priority int32
 	// Sequence is that of the request, or of the write, at hand. It grows by one with
 	// each write, and begins anew with each epoch.
